@@ -8,6 +8,7 @@ A point is the server as it was before a restore. The backup name "undo" stands 
 before it, and so on. An undo only marks points, so a name keeps its meaning until the next restore. Each point has:
 
     manifest, directory, places, mounts, suffix, former, saved, kept, stopped_at   from _restore/record.py
+    former_state the logins and the retention of that server, or None
     aside        the paths to which the restore has moved files
     backups      the names of the backups that have replaced the server, by the time of their stop
     obstacle     why the server cannot be put back, or ""
@@ -31,7 +32,7 @@ from .paths import os_path
 from .store import read_json, write_json
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Mapping, Optional, Tuple  # noqa: F401 (read by type comments)
 
     Point = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -61,7 +62,7 @@ def name_at(position):
 
 
 def is_empty(former, manifest, has_data):
-    # type: (Dict[str, Any], Dict[str, Any], bool) -> bool
+    # type: (Mapping[str, Any], Dict[str, Any], bool) -> bool
     """Return whether a server has nothing to return to. has_data: at the backup's paths.
 
     One that runs, or has another package than the backup, may have its data at other paths.
@@ -189,7 +190,7 @@ class Points(object):
             moved = [path for path in record["destinations"] if os.path.lexists(os_path(path))]
         point["aside"] = [path for path in moved if path.endswith(record["suffix"])]
         point["obstacle"] = self._obstacle(record, point)
-        return dict(point, backups={}, is_listed=False, is_undone=False)
+        return dict(point, former_state=record.get("former_state"), backups={}, is_listed=False, is_undone=False)
 
     def _obstacle(self, record, point):
         # type: (Dict[str, Any], Point) -> str

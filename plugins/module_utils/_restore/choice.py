@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import os
 
-from .._backup import damage, location, manifest
+from .._backup import damage, location, manifest, order
 from .._backup.job import bounded
 from .._backup.machine import has_hostname
 from .._errors import FleetError, name_list
@@ -25,15 +25,14 @@ try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 
     from .record import Record  # noqa: F401
+    from .records import Backup  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-KEYS = ("name", "directory", "path", "manifest", "backups", "incomplete")
-
 
 def choose(options, record):
-    # type: (Dict[str, Any], Record) -> Dict[str, Any]
-    """Return the KEYS of a backup, and let the record select its product."""
+    # type: (Dict[str, Any], Record) -> Backup
+    """Return the backup, and let the record select its product."""
     if options.get("product"):
         record.select(options["product"])
     backup = _find(options, record)
@@ -43,11 +42,8 @@ def choose(options, record):
 
 
 def _find(options, record):
-    # type: (Dict[str, Any], Record) -> Dict[str, Any]
-    """Return the KEYS of a backup. One that is already on the node needs no storage, which may hang or be gone.
-
-    Any other also has "damaged": why any backup is not whole, by its name. That of another host also has "own_backup".
-    """
+    # type: (Dict[str, Any], Record) -> Backup
+    """A backup that is already on the node needs no storage, which may hang or be gone."""
     unfinished = run_state.unfinished_restore(record.state_dir) or {}
     name = options["name"] or unfinished.get("name")
     directory = options["directory"] or unfinished.get("directory", "")
@@ -56,19 +52,19 @@ def _find(options, record):
     if is_default:
         directory = os.path.join(options["state_dir"], location.IN_STATE_DIR)
 
-    is_on_node = record.has(PREPARED) and record["name"] == name and record["manifest"]["host"] == source
+    is_on_node = record.has(PREPARED) and record.fields["name"] == name and record.fields["manifest"]["host"] == source
     if is_on_node and not unfinished:
         is_new_run = record.has(STARTED) or options["state"] == "inspected"
-        is_on_node = record["directory"] == directory and not is_new_run
+        is_on_node = record.fields["directory"] == directory and not is_new_run
     if is_on_node:
-        return {key: record[key] for key in KEYS}
+        return record.backup()
     if is_default and not location.backups(directory, source):
         problem = "fleet_backup_dir is not set, and the state directory has no full backup"
         remedy = "pass -e fleet_backup_dir=DIRECTORY, as for the backup"
         raise FleetError(problem, remedy=remedy, reason="directory")
 
     def read():
-        # type: () -> Dict[str, Any]
+        # type: () -> Backup
         backup = _read(directory, source, name, options.get("product"))
         if source != options["host"]:
             backup["own_backup"] = _newer_own_backup(directory, options["host"], backup["manifest"])
@@ -78,18 +74,32 @@ def _find(options, record):
 
 
 def _read(directory, host, name, product):
-    # type: (str, str, Optional[str], Optional[str]) -> Dict[str, Any]
+    # type: (str, str, Optional[str], Optional[str]) -> Backup
+    location.require_mounted(directory)
     location.require_directory(directory)
     paths = {found: location.path_of(directory, host, found) for found in location.backups(directory, host)}
     if not paths:
         raise _no_backup(directory, host)
-    location.require_private(location.host_directory(directory, host))
-    products = {found: _product(path) for found, path in paths.items()}
+    host_directory = location.host_directory(directory, host)
+    location.require_private(host_directory)
+    with location.watching(os_path(host_directory)):
+        backup = _pick(directory, host, paths, name, product)
+        os.listdir(os_path(host_directory))  # without the storage, each backup has seemed damaged
+    return backup
+
+
+def _pick(directory, host, paths, name, product):
+    # type: (str, str, Dict[str, str], Optional[str], Optional[str]) -> Backup
+    """paths: those of the host's backups, by name."""
+    heads = {found: manifest.peek(os_path(path)) for found, path in paths.items()}  # {} if unfinished or damaged
+    products = {found: product_of(head.get("product")) for found, head in heads.items()}
     product = _require_one_product(products, name, product, location.host_directory(directory, host))
     paths = {found: path for found, path in paths.items() if concerns(products[found], product)}
-    paths = _of_this_machine(paths, name) or paths
+    own = [found for found in paths if "hostname" in heads[found] and has_hostname(heads[found])]
+    if own and (not name or name in own):  # leave out those of other machines that had the inventory name
+        paths = {found: path for found, path in paths.items() if found in own or "hostname" not in heads[found]}
     finished = [found for found in sorted(paths) if manifest.is_finished(paths[found])]
-    finished.sort(key=lambda found: _began(paths[found]))
+    finished.sort(key=lambda found: order.rank(os_path(paths[found])))
     if not name:
         name = finished[-1] if finished else max(paths)
 
@@ -133,29 +143,12 @@ def _hosts_with_backups(directory):
     return sorted({path_text(path.split(os.sep)[-3]) for path in manifests})
 
 
-def _of_this_machine(paths, name):
-    # type: (Dict[str, str], Optional[str]) -> Dict[str, str]
-    """Leave out the backups of other machines that had the inventory name. Return {} if one of those is needed."""
-    own = {}
-    unknown = {}
-    for found, path in paths.items():
-        fields = manifest.peek(os_path(path))
-        if "hostname" not in fields:
-            unknown[found] = path
-        elif has_hostname(fields):
-            own[found] = path
-    if not own or (name and name not in own):
-        return {}
-    own.update(unknown)
-    return own
-
-
 def _newer_own_backup(directory, host, chosen):
     # type: (str, str, Dict[str, Any]) -> str
     """Return the name of this host's newest backup of the product, if that is newer than another host's; or ""."""
     product = product_of(chosen["product"])
     own = [stored.manifest for stored in damage.finished(directory, host)]
-    newer = [one for one in own if product_of(one["product"]) == product and one["began"] > chosen["began"]]
+    newer = [one for one in own if product_of(one["product"]) == product and order.rank_of(one) > order.rank_of(chosen)]
     return str(newer[-1]["name"]) if newer else ""
 
 
@@ -167,12 +160,6 @@ def _damaged(directory, host, names, chosen):
     damaged = damage.of_newest(backups, FIND_LOSSES)
     damaged.update(damage.of_newest([chosen], FIND_LOSSES))
     return damaged
-
-
-def _product(backup):
-    # type: (str) -> str
-    """Return a backup's product, or "" if it is unfinished or damaged."""
-    return product_of(manifest.peek(os_path(backup)).get("product"))
 
 
 def _require_one_product(products, name, requested, host_directory):
@@ -197,14 +184,3 @@ def _require_one_product(products, name, requested, host_directory):
     if len(candidates) > 1 and not name:
         raise FleetError(found, remedy=how_to_choose(candidates), reason=AMBIGUOUS)
     return candidates.pop() if len(candidates) == 1 else ""
-
-
-def _began(backup):
-    # type: (str) -> float
-    """Return a backup's time. A damaged one keeps its rank, so that an older one is never restored unasked."""
-    began = manifest.peek(os_path(backup)).get("began")
-    if began is not None:
-        return float(began)
-    # The damage may have renewed the manifest's own time.
-    paths = [os.path.join(os_path(backup), name) for name in (manifest.FINISHED, manifest.SUMS)]
-    return min(os.lstat(path).st_mtime for path in paths if os.path.lexists(path))

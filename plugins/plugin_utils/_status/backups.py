@@ -31,6 +31,10 @@ FOREIGN = "foreign"
 NONE = "none"
 UNKNOWN = "unknown"
 
+FAIL_STRICT = (DAMAGED, INCOMPLETE, UNKNOWN)
+"""The verdicts that fail a strict status. The others are normal if fleet_backup_dir is set only for upgrades, while a
+backup is being written, after a move, or with --limit."""
+
 CLOCK_TOLERANCE = 3600
 """A backup from further in the future would pass as fresh for too long."""
 
@@ -121,7 +125,9 @@ class Backups:
         own = {part["name"]: part for part in listing["listed"]}
         of_cluster = self._naming.get(listing["source"], {})
         backups = []
-        for name, part in {**of_cluster, **own}.items():
+        parts = sorted({**of_cluster, **own}.values(), key=lambda part: (part["rank"], part["name"]), reverse=True)
+        for part in parts:
+            name = part["name"]
             its_product = part["product"] or of_cluster.get(name, part)["product"]
             if product and its_product not in ("", product):
                 continue
@@ -136,7 +142,7 @@ class Backups:
             elif part["state"] == WHOLE:
                 backup["state"], backup["detail"] = self._state_in_cluster(part, listing["source"])
             backups.append(backup)
-        return sorted(backups, key=lambda backup: (backup["began"], backup["name"]), reverse=True)
+        return backups
 
     def _state_in_cluster(self, part: Facts, source: str) -> tuple[str, str]:
         """Return the state of a backup whose own part is whole, and the reason."""
@@ -172,6 +178,9 @@ class Backups:
         if not backups:
             return NONE, _why_none(listing, product)
         newest = backups[0]
+        finished = [backup for backup in backups if backup["state"] != UNFINISHED]
+        if finished and finished[0]["state"] in FAIL_STRICT:  # an unfinished one must not hide that
+            newest = finished[0]
         if newest["state"] != WHOLE:
             return newest["state"], f"The newest backup, {newest['name']}, is {newest['state']}. {newest['detail']}"
         if newest["began"] > listing["now"] + CLOCK_TOLERANCE:

@@ -14,7 +14,6 @@ __metaclass__ = type
 from ..._errors import FleetError, name_list
 from ..._version_rules.couchdb import SCHEDULER
 from ..api import names
-from ..api.database_api import NO_LIMIT
 from . import job_progress, jobs
 
 try:
@@ -75,13 +74,15 @@ def restart(client, origins, params, check_mode, pause):
         description = u"{name} {problem}".format(**outcome)
         if not outcome["is_done"]:
             behind.append(description)
-        elif outcome["has_rejections"]:
+        elif outcome["write_failures"]:
             losses.append(description)
         else:
             warnings.append(description)
     if behind:
         problem = u"The jobs of {0} were restarted, but {1}".format(client.url, name_list(behind))
         remedy = "see /_scheduler/docs there. For db_not_found, create the missing database. Then repeat this command"
+        if not SCHEDULER.applies_to(client.api()):
+            remedy = "check in /_active_tasks there that each of them runs, and has no changes_pending"
         raise FleetError(problem, remedy=remedy, reason="job", **result)
     return _judged(result, losses, params["force"])
 
@@ -100,8 +101,7 @@ def _without_document(client):
     """Return the jobs of /_replicate. The server does not show their credentials, so only their owner can start them."""
     if not SCHEDULER.applies_to(client.api()):
         return []
-    entries = client.request("GET", "/_scheduler/jobs?limit={0}".format(NO_LIMIT))["jobs"]
-    return [entry for entry in entries if not entry.get("doc_id")]
+    return [entry for entry in client.scheduled_jobs() if not entry.get("doc_id")]
 
 
 def _no_job(client, origins, other_servers):

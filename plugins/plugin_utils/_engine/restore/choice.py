@@ -12,15 +12,15 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from ....module_utils._backup.without_data import REBUILD
 from ....module_utils._errors import FleetError
 from ....module_utils._product_names import AMBIGUOUS, HAPROXY, LABELS, how_to_choose, labels
+from ....module_utils._restore.records import Found
 from ....module_utils._restore.states import REPLACED
 from ..._node.checks import finding
-from ..._records import Facts, Finding
+from ..._records import Finding
 from ..._report.formatting import names
 
-Cluster = Mapping[str, Facts]
+Cluster = Mapping[str, Found]
 """The results of node_restore, by member."""
 PASSED_OVER_SHOWN = 3
 
@@ -117,9 +117,9 @@ def _whole(cluster: Cluster) -> list[str]:
     return [name for name in _finished(cluster) if not _damage_by_member(name, cluster)]
 
 
-def _has_unfinished_restore(found: Facts) -> bool:
+def _has_unfinished_restore(found: Found) -> bool:
     """Return whether a restore is unfinished. A member's unfinished rebuild has placed none of a backup's data."""
-    return bool(found["unfinished"]) and not found["unfinished"].get(REBUILD)
+    return bool(found["unfinished"]) and not found["unfinished"].get("rebuild")
 
 
 def _members_without(backup: str, cluster: Cluster) -> list[str]:
@@ -131,22 +131,29 @@ def _damage_by_member(backup: str, cluster: Cluster) -> dict[str, list[str]]:
     return {member: member_causes for member, member_causes in causes.items() if member_causes}
 
 
-def passed_over(chosen: str, cluster: Cluster, with_cause: bool = False) -> list[str]:
-    """Describe the newer backups that are unfinished or not whole, newest first. A name begins with its run's time."""
+def _is_newer(name: str, other: str, cluster: Cluster) -> bool:
+    """The nodes know the order of finished backups. For any other, only its name has a time."""
+    for found in cluster.values():
+        if name in found["backups"] and other in found["backups"]:
+            return found["backups"].index(name) > found["backups"].index(other)
+    return name > other
+
+
+def _passed_over(chosen: str, cluster: Cluster) -> list[str]:
+    """Describe the newer backups that are unfinished or not whole, newest first."""
     known: set[str] = set()
     for found in cluster.values():
         known.update(found["backups"], found.get("incomplete", ()))
     described = []
     for name in sorted(known, reverse=True):
-        if name <= chosen:
+        if not _is_newer(name, chosen, cluster):
             continue
         if lacking := _members_without(name, cluster):
             described.append(f"{name} (not finished on {names(lacking)})")
         elif damage := _damage_by_member(name, cluster):
             member = min(damage)
             where = f" on {member}" if len(cluster) > 1 else ""
-            cause = f": {damage[member][0]}" if with_cause else ""
-            described.append(f"{name} (not whole{where}{cause})")
+            described.append(f"{name} (not whole{where}: {damage[member][0]})")
     return described
 
 
@@ -155,11 +162,11 @@ def blockers(member: str, cluster: Cluster, is_named: bool) -> list[Finding]:
     found = cluster[member]
     chosen = found["name"]
     findings = []
-    if not is_named and (newer := passed_over(chosen, cluster, with_cause=True)):
+    if not is_named and (newer := _passed_over(chosen, cluster)):
         message = f"{chosen} is not the newest backup. Passed over: {names(newer, PASSED_OVER_SHOWN)}"
         remedy = "to restore another backup, pass -e fleet_backup_name=NAME. A damaged one also needs data-damaged in fleet_accept"
         findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[chosen]))
-    if is_named and (newer := [name for name in _whole(cluster) if name > chosen]):
+    if is_named and (newer := [name for name in _whole(cluster) if _is_newer(name, chosen, cluster)]):
         message = f"{chosen} is not the newest whole backup. That is {newer[-1]}"
         remedy = "to restore that one, leave out fleet_backup_name"
         findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[chosen]))
@@ -180,11 +187,11 @@ def require_same(cluster: Cluster) -> None:
         raise FleetError(problem, remedy="choose one with -e fleet_backup_name=NAME", reason="cluster-incomplete")
 
 
-def is_resumed(found: Facts) -> bool:
+def is_resumed(found: Found) -> bool:
     return _has_unfinished_restore(found) and found["unfinished"]["name"] == found["name"]
 
 
-def _awaits_start(found: Facts) -> bool:
+def _awaits_start(found: Found) -> bool:
     """Return whether a member has an unfinished restore that has put all files in place."""
     return bool(found["unfinished"].get("state") == REPLACED)
 

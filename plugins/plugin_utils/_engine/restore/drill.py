@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Words what a copy would send to others, and what a drill holds. _restore/drill/drill.py describes the input."""
+"""Words what a copy would send to others, and what a drill holds. _restore/drill.py describes the input."""
 
 from __future__ import annotations
 
@@ -10,21 +10,16 @@ from collections.abc import Iterator
 
 from ....module_utils._errors import FleetError
 from ....module_utils._host.undo_points import NO_DATA
-from ....module_utils._text import plural
+from ....module_utils._restore.records import Holding, Outlook
 from ..._ansible.invocation import given_options
-from ..._records import Facts
+from ..._records import Finding
 from ..._report.formatting import names
 from ..playbook_command import PlaybookCommand
+from .products.registry import product_of_backup
 from .scope import Restore
 
 DRILL = "-e fleet_restore_drill=true"
 MANUAL = "docs/drill.md"
-HELD = {
-    "influxdb": "subscriptions and usage reporting",
-    "influxdb2": "replications, scrapers, tasks, checks, notification rules and usage reporting",
-    "couchdb": "replications",
-}
-"""By the backup's product."""
 
 
 def _refusal(problem: str, remedy: str) -> FleetError:
@@ -32,63 +27,47 @@ def _refusal(problem: str, remedy: str) -> FleetError:
 
 
 def require_consistent(node: Restore) -> None:
-    """Refuse a drill that the product or the other settings rule out."""
-    if node.is_online:
-        raise _refusal(
-            "InfluxDB Enterprise is restored into its running cluster, which cannot be held",
-            "unset fleet_restore_drill, and use a cluster that cannot reach the original's peers",
-        )
-    if node.keep == "newer" or (node.keep and node.backup_product == "couchdb"):
+    """Refuse a drill that the other settings rule out."""
+    if node.keep == "newer" or (node.keep and product_of_backup(node).has_peers):
         raise _refusal(
             f"fleet_restore_keep={node.keep} is about replication peers, and a drill contacts none",
             "unset one of fleet_restore_keep and fleet_restore_drill",
         )
 
 
-def require_possible(node: Restore, prediction: Facts) -> None:
+def require_possible(node: Restore, prediction: Outlook) -> None:
     """Refuse a drill that could not hold everything, or would replace the original."""
-    sending = _sending(prediction)
+    sending = prediction["sending"]
     if "problem" in sending:
         problem = f"What the backup would send could not be read: {sending['problem']}"
         raise _refusal(problem, "remove the cause, or choose another backup with fleet_backup_name")
     if sending["obstacle"]:
         raise _refusal(sending["obstacle"]["problem"], sending["obstacle"]["remedy"])
     is_serving = node.found["current"]["running"] and not node.found["unfinished"]
-    if _is_original(node) and is_serving and not _is_drill_copy(prediction):
+    if is_serving and _may_be_in_place(node) and not prediction["hold"].get("is_marked"):
         raise _refusal(
-            "This machine wrote the backup, and the drill would replace its running server",
+            "This machine may have written the backup, and the drill would replace its running server",
             "run the drill on a spare, with fleet_backup_host. If this machine is the spare, stop the service first",
         )
 
 
-def require_decision(node: Restore, prediction: Facts) -> None:
+def _require_decision(node: Restore, hold: Holding) -> None:
     """Refuse to end a drill only because its variable was left out. The original may still run."""
-    if _is_drill_copy(prediction) and node.is_drill is None:
-        raise FleetError(
-            "This server is a drill copy, and the restore would let it contact the original's peers",
-            remedy=f"add {DRILL} for another drill; or stop the original, and add -e fleet_restore_drill=false",
-            reason="drill",
-        )
-
-
-def _sending(prediction: Facts) -> Facts:
-    """Return the forecast. If the module has failed, the prediction has only the problem."""
-    sending: Facts = prediction.get("sending", prediction)
-    return sending
-
-
-def _is_drill_copy(outlook: Facts) -> bool:
-    return bool(outlook.get("hold", {}).get("is_marked"))
-
-
-def _is_original(node: Restore) -> bool | None:
-    is_original: bool | None = node.found.get("machine", {}).get("is_original")
-    return is_original
+    if node.is_drill is not None:
+        return
+    remedy = f"add {DRILL} for another drill; or stop the original, and add -e fleet_restore_drill=false"
+    if hold.get("is_marked"):
+        problem = "This server is a drill copy, and the restore would let it contact the original's peers"
+        raise FleetError(problem, remedy=remedy, reason="drill")
+    # On the machine that wrote the backup, the node's record of its last restore is enough.
+    if "problem" in hold and not ("is_marked" in hold and _may_be_in_place(node)):
+        problem = f"Could not check whether this server is a drill copy: {hold['problem']}"
+        raise FleetError(problem, remedy=remedy, reason="drill")
 
 
 def _may_be_in_place(node: Restore) -> bool:
     """Return whether the machine wrote the backup. If that cannot be told, having the server's data counts."""
-    is_original = _is_original(node)
+    is_original: bool | None = node.found.get("machine", {}).get("is_original")
     if is_original is not None:
         return is_original
     if node.found.get("undo_obstacle") == NO_DATA:
@@ -96,99 +75,45 @@ def _may_be_in_place(node: Restore) -> bool:
     return any(path not in node.found["manifest"]["configuration"] for path in node.found["current"]["paths"])
 
 
-def warnings(node: Restore, prediction: Facts) -> Iterator[tuple[str, str, str]]:
-    """Yield the kind, the message and the remedy of each blocker."""
-    sending = _sending(prediction)
-    ends_drill = _is_drill_copy(prediction)
+def expected(node: Restore, prediction: Outlook) -> Iterator[Finding]:
+    """Raises FleetError if a drill is impossible, or would end unasked."""
+    product = product_of_backup(node)
+    senders = product.senders(prediction["sending"])
     if node.wants_drill:
-        yield "drill", _announcement(node, sending, ends_drill), "for a real server, set fleet_restore_drill to false"
-    elif sending.get("is_marked"):
-        message = f"This is the backup of a drill copy, so the restored server's {_held(node)} stay held"
-        yield "held-backup", message, f"restore a backup of the original, or release the hold as {MANUAL} says"
-    elif ends_drill or not _may_be_in_place(node):
-        yield from _about_copy(node, sending, ends_drill)
-
-
-def _held(node: Restore) -> str:
-    return HELD[node.found["manifest"]["product"]]
-
-
-def _announcement(node: Restore, sending: Facts, is_drill_copy: bool) -> str:
-    sentences = [f"This is a drill: the server starts with its {_held(node)} held, also after a restart"]
-    if senders := _senders(node, sending):
-        sentences.append(f"That includes: {senders}")
-    if _may_be_in_place(node) and not is_drill_copy:
-        sentences.append("This machine may be the original. Its clients would then use the drill copy")
-    return ". ".join(sentences)
-
-
-def _about_copy(node: Restore, sending: Facts, ends_drill: bool) -> Iterator[tuple[str, str, str]]:
-    senders = _senders(node, sending)
-    if not senders and not ends_drill:
+        require_possible(node, prediction)
+        message = f"This is a drill: the server starts with its {product.held} held, also after a restart"
+        if senders:
+            message += f". That includes: {senders}"
+        remedy = "for a real server, set fleet_restore_drill to false"
+        yield node.finding("restore-replaces", "warning", message, remedy, kind="drill")
         return
-    if ends_drill:
-        message = "This restore ends the drill on this machine"
-    elif _is_original(node) is None:
-        message = "This machine may not be the one that wrote the backup"
-    else:
-        message = "This machine is not the one that wrote the backup"
-    if senders:
-        message += f". The restored server will contact others as the original does: {senders}"
-    remedy = "nothing, if it replaces the original and that is stopped for good"
-    if len(node.members) > 1:
-        remedy += ". Otherwise keep the copy from its peers with a firewall"
-    else:
-        remedy += f". For a copy that sends nothing, add {DRILL}"
-    yield "sending", message, remedy
+    _require_decision(node, prediction["hold"])
+    if prediction["sending"].get("is_marked"):
+        message = f"This is the backup of a drill copy, so the restored server's {product.held} stay held"
+        remedy = f"restore a backup of the original, or release the hold as {MANUAL} says"
+        yield node.finding("backup-held", "blocker", message, remedy)
+    elif senders and (prediction["hold"].get("is_marked") or not _may_be_in_place(node)):
+        message = f"The original may still run, and this copy will contact others as it does: {senders}"
+        alternative = f"add {DRILL}" if len(node.members) == 1 else "keep it from its peers with a firewall"
+        remedy = f"stop the original for good, and add copy-sends to fleet_accept. For a copy that sends nothing, {alternative}"
+        yield node.finding("copy-sends", "blocker", message, remedy)
 
 
-def _senders(node: Restore, sending: Facts) -> str:
-    """List what the server would send, or say that it is unknown. Return "" if it sends nothing."""
-    if node.backup_product == "couchdb":
-        return _replications(node)
-    if "problem" in sending:
-        return f"whatever its metadata defines, which could not be read ({sending['problem']})"
-    return _listed(sending["senders"], sending["count"])
-
-
-def _replications(node: Restore) -> str:
-    known = node.server.get("replications")
-    if not known and len(node.members) > 1:  # one member's backup has the record for all
-        if any("replications" in found["manifest"]["server"] for found in node.found_by_member.values()):
-            return ""
-    if not known:
-        return "any replications that it has, which this backup does not record"
-    jobs = [f'replication "{job["name"]}" from {job["source"]} to {job["target"]}' for job in known["jobs"]]
-    parts = []
-    if jobs:
-        parts.append(_listed(jobs, known["job_count"]))
-    # The record does not list these, and their URLs can have the original's name.
-    if internal := known.get("internal_count"):
-        parts.append(f"{plural(internal, 'replication')} within one server, which may be the original")
-    return "; ".join(parts)
-
-
-def _listed(descriptions: list[str], count: int) -> str:
-    text = "; ".join(descriptions)
-    if count > len(descriptions):
-        text += f"; and {count - len(descriptions)} more"
-    return text
-
-
-def follow_up(node: Restore, review: Facts) -> list[str]:
+def follow_up(node: Restore, review: Outlook) -> list[str]:
     """Say that the server is held, and return the steps that end that. Raises FleetError if a drill is not."""
+    held = product_of_backup(node).held
+    hold = review["hold"]
     if not node.wants_drill:
-        if _is_drill_copy(review):
-            return [f"Release the server's {_held(node)}, which a drill has held in this backup: see {MANUAL}."]
+        if hold.get("is_marked"):
+            return [f"Release the server's {held}, which a drill has held in this backup: see {MANUAL}."]
         return []
-    hold = review.get("hold", review)
     again = "stop the service, and repeat the drill"
     if "problem" in hold:
         raise FleetError(f"The drill's hold could not be verified: {hold['problem']}", remedy=again, reason="drill")
     if hold["gaps"]:
         raise FleetError(f"The drill no longer holds: {names(hold['gaps'])}", remedy=again, reason="drill")
-    node.notes += [f"This is a drill: its {_held(node)} are held"]
-    return [_ending(node), _removal(node)]
+    node.notes += [f"This is a drill: its {held} are held"]
+    return [_ending(node), f"To remove the copy instead, see {MANUAL}."]
 
 
 def _ending(node: Restore) -> str:
@@ -206,12 +131,3 @@ def _ending(node: Restore) -> str:
     if node.given_package:
         purpose += ", and with the same fleet_package"
     return PlaybookCommand(given_options(), node.variables).restore_step(purpose, choice)
-
-
-def _removal(node: Restore) -> str:
-    if container := node.server.get("container"):
-        action = f"remove the container {container['selection']['name']} and whatever defines it"
-    else:
-        action = f"stop and disable the service {node.server['service']}"
-    data = sorted(node.found["manifest"]["data"].values())
-    return f"To remove the copy instead, {action}, and delete {names(data, len(data))}."

@@ -2,6 +2,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
+from types import SimpleNamespace
+
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import files
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.full_backup import _with_left_out
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.full_backup import verification
@@ -11,11 +13,11 @@ PLAIN = {"strays": [], "stray_count": 0, "expired": [], "missing": []}
 
 
 def found(**surveyed):
-    return {"path": "/backups/db1/first", "files": {**PLAIN, **surveyed}}
+    return SimpleNamespace(found={"path": "/backups/db1/first", "files": {**PLAIN, **surveyed}})
 
 
 def test_a_plain_backup_gets_no_remark():
-    assert (files.expected(found()), files.follow_up(found())) == ([], [])
+    assert files.expected(found()) == []
 
 
 def test_strays_are_a_warning():
@@ -29,7 +31,7 @@ def test_a_missing_file_and_an_expired_certificate_are_said_beforehand():
     missing, expired = files.expected(result)
     assert "typesdb names /srv/types.db" in missing["message"]
     assert "/cert.pem expired at 1970-01-02" in expired["message"]
-    assert "/cert.pem" in files.follow_up(result)[0]
+    assert (expired["id"], expired["severity"]) == ("certificate-expired", "blocker")
 
 
 def test_a_group_that_the_host_lacks_is_said_beforehand():

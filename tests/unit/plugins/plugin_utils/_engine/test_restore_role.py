@@ -11,7 +11,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import serving
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import steps
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import couchdb_peers, steps
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.scope import CAUSE, NEXT_STEPS, Restore
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.steps import restored_members
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
@@ -42,6 +42,7 @@ class Cluster:
         self.response = {"name": "a", "membership": {"cluster_nodes": HOSTS, "all_nodes": HOSTS}}
         self.running = {}
         self.damaged = {}
+        self.searching = []
         self.conditions = {}
         self.restored_at = 90000
         self.changes = []
@@ -58,7 +59,7 @@ class Cluster:
         package = {"version": "3.2.2-1"}
         server = {"role": "cloudant_db", "members": HOSTS, "node": host, "container": {}, "package": package}
         server["replications"] = NO_REPLICATIONS
-        server["has_search"] = host == "c"
+        server["has_search"] = host in self.searching
         current = {"running": running, "version": "3.3.1", "served_version": "", "paths": ["/data"]}
         manifest = {"version": "3.2.2", "began": 86400 + HOSTS.index(host), "configuration": [], "server": server}
         earlier = {}
@@ -69,7 +70,7 @@ class Cluster:
         return {
             "name": name,
             "backups": self.backups[host],
-            "manifest": {**manifest, "product": "couchdb", "host": host},
+            "manifest": {**manifest, "name": name, "product": "couchdb", "host": host},
             "damaged": self.damaged.get(host, {}),
             "current": {**current, "has_rollback": host == "c"},
             "unfinished": unfinished,
@@ -151,7 +152,7 @@ def test_the_newest_backup_of_all_members_is_chosen(cluster):
     cluster.backups["b"] = ["r1"]
     assert cluster.run() == ["done"] * 3
     assert set(cluster.restoring.values()) == {"r1"}
-    assert "r2 (not finished on b)" in cluster.reason()
+    assert "r2 (not finished on b)" in str(cluster.facts["a"]["fleet_findings"])
 
 
 @pytest.mark.parametrize(("damaged", "is_named"), [({}, True), ({"b": {"r2": ["Its shard map is lost"]}}, False)])
@@ -189,8 +190,8 @@ def test_a_named_backup_is_restored_only_once(cluster):
 
 
 def test_a_late_choice_replaces_nothing(cluster, monkeypatch):
-    monkeypatch.setattr(steps.couchdb_peers, "read_sequences", lambda _node: None)
-    monkeypatch.setattr(steps.couchdb_peers, "follow_up", lambda _node: ["applied"])
+    monkeypatch.setattr(couchdb_peers, "read_sequences", lambda _node: None)
+    monkeypatch.setattr(couchdb_peers, "follow_up", lambda _node: ["applied"])
     cluster.run()
     cluster.changes = []
     assert cluster.run(fleet_accept=[], fleet_restore_keep="newer") == ["nothing"] * 3
@@ -339,9 +340,16 @@ def test_without_credentials_the_verdict_names_the_missing_check(cluster):
     assert "Could not check that the members see each other" in cluster.reason()
 
 
-def test_a_member_with_search_is_told_to_clear_its_indexes(cluster):
-    cluster.run()
-    assert [name for name in HOSTS if "clear its index directory" in str(cluster.facts[name][NEXT_STEPS])] == ["c"]
+def test_a_member_with_search_must_clear_its_indexes_first(cluster):
+    cluster.searching = ["c"]
+    assert (cluster.run(), cluster.changes) == ([INCOMPLETE, INCOMPLETE, "search-stale"], [])
+    assert cluster.run(fleet_accept=["restore-replaces", "search-stale"]) == ["done"] * 3
+
+
+def test_the_order_of_the_backups_is_the_nodes_and_not_that_of_their_names(cluster):
+    cluster.backups = {name: ["r2", "r1"] for name in HOSTS}
+    cluster.run(fleet_backup_name="r2", fleet_accept=[])
+    assert "r2 is not the newest whole backup. That is r1" in str(cluster.facts["a"]["fleet_findings"])
 
 
 @pytest.mark.parametrize(

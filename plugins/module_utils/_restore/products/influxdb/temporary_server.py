@@ -25,28 +25,27 @@ try:
 except ImportError:  # Python 2.7
     from httplib import HTTPConnection  # type: ignore[import-not-found, no-redef]
 
-from ..._container.placeholder import HeldContainer
-from ..._couchdb.backup.trial_server import IsolatedLauncher, can_isolate
-from ..._errors import FleetError
-from ..._host import files
-from ..._host.command import PATH
-from ..._host.job import finish
-from ..._host.store import make_dir
-from ..._http.ready import STARTING
-from ..._influxdb.server import rehearsal
-from ..._influxdb.trial import raw_request
-from ..._influxdb.trial.server import ISOLATED, NEVER, OWN_PATHS
-from ..._influxdb.v2 import queues, settings, store, translation
-from ..._runtime.container import network_of
-from ..._runtime.host import Launcher, Limits
-from ..._runtime.launcher import ImageLauncher
-from . import influxdb_state
-from .server_files import container_description
+from ...._container.placeholder import HeldContainer
+from ...._couchdb.backup.trial_server import IsolatedLauncher, can_isolate
+from ...._errors import FleetError
+from ...._host import files
+from ...._host.command import PATH
+from ...._host.job import finish
+from ...._host.store import make_dir
+from ...._http.ready import STARTING
+from ...._influxdb.server import rehearsal
+from ...._influxdb.trial import raw_request
+from ...._influxdb.trial.server import ISOLATED, NEVER, OWN_PATHS
+from ...._influxdb.v2 import queues, settings, store, translation
+from ...._runtime.container import network_of
+from ...._runtime.host import Launcher, Limits
+from ...._runtime.launcher import ImageLauncher
+from ...server_files import container_description
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator  # noqa: F401 (read by type comments)
 
-    from .server_files import ServerFiles  # noqa: F401
+    from ...server_files import ServerFiles  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -58,12 +57,12 @@ NOWHERE = "http://127.0.0.1:0"
 WITHOUT_REQUESTS = {"HTTP_PROXY": NOWHERE, "HTTPS_PROXY": NOWHERE}
 
 
-def launcher_for(server_files, workspace):
-    # type: (ServerFiles, str) -> Any
-    """Return the launcher of the restored version, once that is installed. workspace: the restore's."""
+def _launcher_for(server_files, metadata, workspace):
+    # type: (ServerFiles, str, str) -> Any
+    """Return the launcher of the restored version, once that is installed."""
     server = server_files.manifest["server"]
     if not server_files.is_container:
-        uid = os.stat(influxdb_state.metadata_file(server_files.data)).st_uid
+        uid = os.stat(metadata).st_uid
         launcher_class = IsolatedLauncher if can_isolate() else Launcher
         return launcher_class(server.get("binary") or PROGRAM, pwd.getpwuid(uid).pw_name, None)
     container = HeldContainer(server["container"]["selection"])
@@ -72,28 +71,36 @@ def launcher_for(server_files, workspace):
     return ImageLauncher(container, image, has_network=False)
 
 
-def put_back(copy, path):
-    # type: (str, str) -> None
-    """Replace a metadata file with its changed copy."""
-    owner = files.ownership(path)
-    files.replace_file(copy, path, owner["uid"], owner["gid"], owner["mode"])
-    files.sync_path(os.path.dirname(path))
+def active_users(stored):
+    # type: (store.Store) -> Dict[str, Dict[str, Any]]
+    return {key: user for key, user in stored.each(store.USERS) if user.get("status") != "inactive"}
 
 
-def logins_of_2x(path):
-    # type: (str) -> List[Any]
-    """Return digests of the tokens, passwords and secrets in a bolt file, which a temporary server must not change."""
-    stored = store.Store(path)
-    tokens = {key: store.digest(record) for key, record in stored.each(store.TOKENS)}
-    return [tokens, sorted(stored.opaque_items())]
+def token_owner(stored):
+    # type: (store.Store) -> Dict[str, str]
+    """Return the names of a user and an organization for a new operator token, or {}.
+
+    The oldest token is usually the setup's. A token reaches buckets by InfluxQL only in its own organization.
+    """
+    users = active_users(stored)
+    organizations = stored.records(store.ORGANIZATIONS)
+    if not users or not organizations:
+        return {}
+    owners = [(token.get("userID", ""), token.get("orgID", "")) for _key, token in stored.each(store.TOKENS)]
+    existing = [
+        (user, organization) for user, organization in owners if user in users and organization in organizations
+    ]
+    user, organization = existing[0] if existing else (min(users), min(organizations))
+    return {"user": users[user]["name"], "organization": organizations[organization]["name"]}
 
 
 class Server(rehearsal.Sandbox):
-    """The temporary server of 1.x. Without a directory, it gets one whose parents its user can enter."""
+    """The temporary server of 1.x. It runs as the owner of the file metadata. workspace: the restore's."""
 
-    def __init__(self, launcher, directory=None):
-        # type: (Any, Optional[str]) -> None
-        super(Server, self).__init__("", "", directory=directory, launcher=launcher)
+    def __init__(self, server_files, metadata, workspace):
+        # type: (ServerFiles, str, str) -> None
+        super(Server, self).__init__("", "", launcher=_launcher_for(server_files, metadata, workspace))
+        self._originals = {}  # type: Dict[str, str]
         self.headers = {}  # type: Dict[str, str]
         """Those that a request needs, while the server serves."""
 
@@ -105,7 +112,16 @@ class Server(rehearsal.Sandbox):
     def _copy(self, path, copy):
         # type: (str, str) -> str
         files.replace_file(path, copy, self._owner.uid, self._owner.gid, 0o600)
+        self._originals[copy] = path
         return copy
+
+    def put_back(self):
+        # type: () -> None
+        """Replace each file that the server has taken with its changed copy."""
+        for copy, path in sorted(self._originals.items()):
+            owner = files.ownership(path)
+            files.replace_file(copy, path, owner["uid"], owner["gid"], owner["mode"])
+            files.sync_path(os.path.dirname(path))
 
     def _own_directory(self, name):
         # type: (str) -> str
@@ -154,9 +170,9 @@ class Server2(Server):
 
     is_up = listens = rehearsal.V2_ADDRESS
 
-    def __init__(self, launcher, directory=None):
-        # type: (Any, Optional[str]) -> None
-        super(Server2, self).__init__(launcher, directory)
+    def __init__(self, server_files, metadata, workspace):
+        # type: (ServerFiles, str, str) -> None
+        super(Server2, self).__init__(server_files, metadata, workspace)
         self._bolt = os.path.join(self.directory, OWN_PATHS["bolt-path"])
         self._sqlite = os.path.join(self.directory, "influxd.sqlite")
         self._token_id = ""
@@ -172,7 +188,7 @@ class Server2(Server):
 
     def take_sqlite(self, path):
         # type: (str) -> str
-        """Like take(), for the SQLite file. The user must be able to enter the parents of the server's directory."""
+        """Like take(), for the SQLite file."""
         self._copy(path, self._sqlite)
         # Its queues are empty, so it has nothing to replicate.
         data_dir = os.path.join(self._own_directory(OWN_PATHS["engine-path"]), "data")
@@ -199,7 +215,7 @@ class Server2(Server):
         # type: (str, str) -> Dict[str, Any]
         """Create an operator token in the copy, and return its record."""
         before = store.Store(copy)
-        owner = influxdb_state.token_owner(before)
+        owner = token_owner(before)
         if not owner:
             raise FleetError("The backup has no active user, who could change a bucket")
         arguments = ["recovery", "auth", "create-operator", "--bolt-path", os.path.join(home, OWN_PATHS["bolt-path"])]
