@@ -45,6 +45,59 @@ breaking_changes:
     did nothing.
   - influxdb_shard_space - a ``retention_policy`` that lets existing shards expire needs ``force``.
   - influxdb_cluster_member - ``state=absent`` fails if ``address`` or ``kind`` narrowly misses a member. It only warned.
+  - A repeated upgrade fails with ``node-relapsed`` if a node has crashed since its upgrade and can still be rolled back.
+    Once no other node was left to upgrade, this was a warning.
+  - A rollback does not undo a node's upgrade if a later one was refused or has postponed the node, unless ``fleet_rollback_version``
+    or ``fleet_rollback_run`` is set.
+  - A repeated rollback, and ``cleanup``, fail with ``clients-rejected`` while the server keeps rejecting a client.
+  - A rollback with ``influxdb_rollback_data=snapshot`` is refused if an earlier rollback has kept the data.
+  - restore - a backup whose restore was undone, or followed by another restore, is restored again only with ``restore-repeated:TIME``.
+  - An edited start script of the package stops an upgrade or a rollback with the blocker ``service-script-replaced``.
+  - A container that its engine reports as unhealthy stops a new upgrade with the blocker ``container-unhealthy``.
+  - The finding ``package-displaces`` is a blocker if the removed package has programs that the new one lacks.
+  - The finding ``container-dependents`` is a blocker if the container's IP address will change, and a neighbor has it in
+    its settings.
+  - A saved plan also approves the task files, variable files, scripts and roles that its hooks name. If a hook has any, save
+    the plan again.
+  - backup, cleanup, fleet - need ``--limit`` or ``fleet_hosts`` if the inventory lists ``localhost`` outside the database
+    groups.
+  - API modules - a task on the controller that queries an inventory host runs without ``become``. It fails if it has both
+    ``become`` and ``async``.
+  - influxdb - a failed upgrade from 0.10 or 0.11 is not rolled back automatically once clients have changed the metadata.
+    ``recover`` then needs ``metadata-since`` too, which now also covers altered retention policies, queries and subscriptions.
+  - influxdb - new blockers are ``target-superseded`` with tsi1, ``index-mixed`` across 1.7.2, ``config-json-writes``, and
+    ``clients-partial`` and ``clients-precision`` for recurring writes that 1.5 to 1.8 reject.
+  - influxdb - a client that only a warning had named, or whose password InfluxDB 2 refuses, fails its node with ``clients-rejected``.
+  - influxdb - a rollback without a snapshot, of a server that cannot be queried, is only partly verified.
+  - influxdb_metastore_restore - does not restore the same backup twice, so a repeated task keeps later users and shards.
+    It fails without a backup, and if it has to guess a ``data_dir`` that has none of the shards.
+  - influxdb_metastore_backup - fails after saving a metastore whose file was deleted, unless the new option ``force`` is
+    set.
+  - influxdb_to_enterprise - ``subscriptions`` and ``metadata-differs`` are blockers at the finish and in a join. The rollback
+    of a join stops with ``writes-since-join`` or ``users-since-join`` if there are newer points or users.
+  - influxdb_legacy - ``shard-space-lengths`` is a blocker, and a rollback stops with ``metadata-since`` if it would remove
+    newer databases, users or continuous queries. A shard space without ``replicationFactor`` gets that of 0.7 in place of
+    1.
+  - influxdb_cluster_member, influxdb_shard_space, influxdb_migrate_data - need ``force`` for a data node without the members'
+    authentication, for different shard durations in one database, and for migrated points that are missing.
+  - couchdb - accepting ``full-backup`` no longer turns off the default backup before an upgrade across 2.3 or 3.0. Accept
+    ``full-backup-none`` for that.
+  - couchdb - an upgrade stops for ``for each`` loops that the new JavaScript engine rejects (``javascript-unsupported``),
+    for edited defaults whose replacement is unknown (``default-changed``), and for ``settings-lost`` and ``settings-misplaced``.
+  - cloudant_db, cloudant_lb - an installer without a checksum is the blocker ``package-unproved``.
+  - couchdb_to_new_cluster - stops for ``tokens-rejected``, ``settings-missing`` and ``replications-twice``.
+  - restore - the rebuild of a CouchDB member also builds its views without ``autoupdate``, and fails if a view stays unbuilt
+    (``views-unbuilt``).
+  - couchdb_replication - ``state=restarted`` fails unless ``force`` is set, if a job has no document or its documents were
+    rejected.
+  - restore - ``restore-replaces`` accepts only the loss of what has changed since the backup. Each other harm has its own
+    blocker, such as ``access-anonymous``, ``access-users``, ``peers-skipped``, ``copy-sends`` and ``backup-foreign``.
+  - restore - the run fails with ``peers-incomplete`` if ``fleet_restore_keep`` has not kept every document, or a replication
+    cannot be checked.
+  - restore - a member of CouchDB 3.0 or 3.1 is no longer rebuilt, because its partitioned databases would lose their partitions.
+  - status - ``fleet_status_strict`` fails a node whose newest backup is damaged or incomplete, or whose backups cannot be
+    listed.
+  - couchdb_replication - ``state=restarted`` fails on CouchDB 2.0, where it cannot check the restarted jobs.
 bugfixes:
   - On a node with Python 3.14 or later, modules with parallel requests no longer start a second interpreter that warns of
     leaked semaphores.
@@ -70,6 +123,31 @@ bugfixes:
   - restore - the same command with ``fleet_restore_keep=restored`` no longer brings back the documents that clients have
     deleted since.
   - influxdb_legacy - a cluster is not rolled back automatically once the new version has served clients on any member.
+  - cleanup - refuses a container whose server hangs.
+  - cleanup, status - sizes no longer include the holes of sparse files.
+  - An upgrade keeps a logrotate file that is in use if the new package has none.
+  - status - reports ``config-unprotected``.
+  - influxdb_backup - fails if ``dest`` holds the backup of another ``only_database``. It reported that backup.
+  - influxdb_config - ansible-core 2.22 no longer redacts the diff.
+  - influxdb_enterprise, influxdb_legacy - a new version that failed after it had served was rolled back automatically, which
+    lost the metadata of Enterprise 1.2 or the writes of 0.8.
+  - influxdb_enterprise - a data node without a request log now notices a steady writer that is rejected after the change.
+  - influxdb_legacy - preflight adds up the backup and the shards on a shared disk, and checks the disk space for a rollback.
+    A server with only HTTPS no longer gets an unencrypted temporary port.
+  - cleanup - keeps the directories of a joined server if they hold values that the cluster lacks.
+  - haproxy - preflight refuses edited ports and servers that HAProxy has not loaded (``config-unloaded``). They failed both
+    the upgrade and its rollback.
+  - haproxy_server - sets ``drain`` or ``maint`` again if a reload undoes it during the wait.
+  - couchdb - the console names the login lockout of 3.4, and the report no longer says that the package has replaced ``00-dbfleet-rollback.ini``.
+  - restore - a retention policy or bucket that was lengthened after the backup keeps the longer duration.
+  - restore - InfluxDB's configuration is read correctly with a byte order mark, any line ending, comments and inline tables.
+  - restore - a drill copy no longer uses the original's Nouveau, and a rebuild names a peer that has died.
+  - backup - refuse an unmounted share that a systemd unit or autofs declares.
+  - backup - find the newest backup even if the node's clock was wrong.
+  - backup - name a share that has vanished or the disk that is full, and remove the partial backup once the share is back.
+  - backup - do not report a precreated InfluxDB shard as lost after the shard duration was lengthened.
+  - restore - reset the checkpoints of PouchDB, which ignores the new uuid behind a proxy that hides ``/``.
+  - restore - restart the replications between the databases of one CouchDB cluster.
 minor_changes:
   - A steady writer that InfluxDB 1.x rejects is found without a request log, from the server's counters.
   - The finding ``trial-surplus`` names the shards that the running server never opened, and suggests no ``DELETE`` for them.
@@ -84,6 +162,12 @@ minor_changes:
   - An upgrade writes the file ``awaited-PRODUCT`` in the state directory of nodes with an earlier upgrade, also if it postpones
     them, or if they are cluster members outside ``--limit``. A rollback then knows of a rollout whose nodes it cannot reach.
   - The finding ``passwords-short`` says that it could not check the named users, and how to check one.
-release_summary: A repeated rollback, restore or migration changes nothing, and more runs stop instead of warning of a harm.
-  Without TLS, passwords travel through SSH. The collection is tested on Python 3.15. If you have rebuilt a CouchDB member
-  with 0.7.0, check it as the porting guide describes.
+  - influxdb - an upgrade within 2.x gives a server without a configuration file a ``config.toml`` with only a comment, so
+    that no later package update changes its directories.
+  - influxdb_metadata - returns ``incompatible``, the differences that change what clients get.
+release_summary: A repeated rollback, restore or migration changes nothing, and a run that knows of a harm stops instead of
+  warning. Each harm of a restore has its own blocker. Without TLS, passwords travel through SSH. The collection is tested
+  on Python 3.15. If you have rebuilt a CouchDB member with 0.7.0, check it as the porting guide describes.
+security_fixes:
+  - API modules - without TLS, tasks with ``become`` or ``async`` reach an inventory host through SSH too, as do ``influxdb_legacy_info``,
+    ``influxdb_shard_space`` and ``influxdb_shard_space_info`` on the controller. They sent the password in plain text.
