@@ -70,11 +70,13 @@ def couchdb(fleet, options):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--hosts", type=int, default=1000, help="each writes 3,600 values to InfluxDB")
-    parser.add_argument("--documents", type=int, default=100_000, help="of 500 bytes each")
+    parser.add_argument("--hosts", type=int, default=1000, help="each writes 3,600 values to InfluxDB; 0 skips it")
+    parser.add_argument("--documents", type=int, default=100_000, help="of 500 bytes each; 0 skips CouchDB")
     parser.add_argument("--repeat", type=int, default=3)
     options = parser.parse_args()
-    for measure in (influxdb, couchdb):
+    for measure, size in ((influxdb, options.hosts), (couchdb, options.documents)):
+        if not size:
+            continue
         with tempfile.TemporaryDirectory() as folder, contextmanager(fleets)(Path(folder), "bench-") as fleet:
             measure(fleet, options)
 

@@ -16,6 +16,7 @@ import os
 import socket
 import struct
 import threading
+import time
 
 try:
     from typing import List  # noqa: F401 (read by type comments)
@@ -25,6 +26,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 MARKER = b"dbfleet-relay "
 """Precedes the status line: 0, or an errno and its text. Login scripts may print before it."""
 CHUNK = 65536
+GATHER_SECONDS = 0.002
+"""CouchDB sends each row by itself. Forwarding each through ssh costs more than the comparison that reads it."""
 HEADER = struct.Struct("!I")
 """The length of each chunk of the server's bytes. What a logout script prints after the last one is no valid length."""
 STDIN, STDOUT = 0, 1
@@ -148,10 +151,13 @@ def _copy_and_exit(source, target, has_headers=False):
             data = os.read(source, CHUNK)
             if not data:
                 break
+            is_short = len(data) < CHUNK // 8
             if has_headers:
                 data = HEADER.pack(len(data)) + data
             while data:
                 written = os.write(target, data)
                 data = data[written:]
+            if has_headers and is_short:
+                time.sleep(GATHER_SECONDS)
     finally:
         os._exit(0)  # the other direction is blocked in a read
