@@ -22,7 +22,7 @@ ALL_TESTS = ["tests/unit"]
 LAB_TESTS = "tests/unit/lab"
 TOOL_TESTS = [LAB_TESTS, "tests/unit/real", "tests/unit/tools"]
 """Their subjects run only on the default Python."""
-EXHAUSTIVE = "every_effect or any_point"
+EXHAUSTIVE = "every_effect or any_point or at_each_change"
 """Selects the tests that kill a change at each of its steps."""
 IN_PARALLEL = ["--numprocesses=auto", "--maxprocesses=8", "--dist=worksteal"]
 SCRATCH_BYTES = 2 << 30
