@@ -29,6 +29,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 LOCAL = "_local"
 REQUEST_SECONDS = 10
+REHASH_AT_LOGIN = "upgrade_hash_on_auth"
+"""It stays off until each member's next start. If all members begin to rewrite a user's document at once, they can
+write different revisions, and that conflict locks the user out (couch_users_db.erl, chttpd_auth_cache.erl)."""
 
 
 def connect(formats_file, login):
@@ -53,7 +56,7 @@ def end(client):
         return False
     has_changed = False
     for (section, key), value in FORMATS:
-        if client.config(LOCAL, section, key) != value:
+        if key == REHASH_AT_LOGIN or client.config(LOCAL, section, key) != value:
             continue
         client.set_config(LOCAL, section, key, None, persist=False)
         if client.config(LOCAL, section, key) != value:

@@ -110,6 +110,12 @@ def test_a_later_cleanup_with_a_login_ends_the_settings_in_the_running_server(no
     assert not node.clean(username="admin", password="secret")["changed"]
 
 
+def test_a_running_server_does_not_begin_to_rewrite_its_users():
+    server = Server()
+    assert live_formats.end(server)
+    assert (server.settings["upgrade_hash_on_auth"], server.settings["iterations"]) == ("false", None)
+
+
 def test_the_login_goes_to_no_guessed_address(node, monkeypatch):
     monkeypatch.setattr(live_formats, "connect_locally", None)
     assert "configuration" in node.clean(username="admin", password="secret")["former_formats_error"]
