@@ -103,7 +103,7 @@ def test_the_examples_run_as_printed(node, spaces, migration):
     write(node, "measured.rain", 1, 80, 400)
     node.query("north", f"delete from measured.rain where time < {int(time.time()) - 90 * DAY}s")
     upgrade(node)
-    node.post("/cluster/shard_spaces/metrics", {"name": "scratch", "regex": "/^scratch/"})
+    node.post("/cluster/shard_spaces/metrics", {"name": "scratch", "regex": "/^scratch/", "shardDuration": "30d"})
     spaces.converge(state=lambda: spaces_of(node))
     migration.converge(state=node.marked)
     assert (ages(node, "cpu"), ages(node, "measured.rain")) == ([1, 400], [1, 80])
