@@ -189,15 +189,16 @@ def test_what_a_restart_undoes_is_predicted(new, tmp_path):
 def test_changed_defaults_are_named_where_they_apply(new, tmp_path):
     later = default_ini(NEW).replace(";max_dbs_open = 500", ";max_dbs_open = 7")
     service = Service(new, tmp_path)
-    assert service.predict("3.5.2", later) == {}
-    lockout, limit = service.release_notes
-    assert lockout.endswith("for five minutes)") and limit.endswith("[couchdb] max_dbs_open: 500 -> 7")
+    named = service.predict("3.5.2", later)["defaults-differ"]
+    assert "[chttpd_auth_lockout] mode: off -> enforce" in named and "jwt_auth" not in named
+    [limit] = service.release_notes
+    assert limit.endswith("[couchdb] max_dbs_open: 500 -> 7")
     handlers = "{chttpd_auth, jwt_authentication_handler}, {chttpd_auth, default_authentication_handler}"
     new.put(f"{CONFIG}/chttpd/authentication_handlers", handlers)
     new.put(f"{CONFIG}/couchdb/max_dbs_open", "500")
     service = Service(new, tmp_path)
     named = service.predict("3.5.2", later)["defaults-differ"]
-    assert '[jwt_auth] required_claims: "" -> exp' in named and service.release_notes == [lockout]
+    assert '[jwt_auth] required_claims: "" -> exp' in named and service.release_notes == []
 
 
 def test_the_prediction_names_the_design_documents_with_javascript(new, tmp_path):
