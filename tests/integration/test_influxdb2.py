@@ -272,7 +272,7 @@ def test_the_server_reads_and_extends_an_encoded_file_with_thousands_of_keys(ser
 
 def test_the_settings_are_those_of_flags_then_variables_then_the_file(tmp_path):
     (tmp_path / "config.toml").write_text(
-        'bolt-path = "/file"\nengine-path = "/file"\ntls-cert = "süd/it\'s #1"\n', "utf-8"
+        'bolt-path = "/file"\nengine-path = "/file"\ntls-cert = "süd/it\'s#1"\n', "utf-8"
     )
     variables = {"INFLUXD_BOLT_PATH": "/variable", "INFLUXD_ENGINE_PATH": "/variable"}
     environment = settings.complete(variables, ["influxd", "--bolt-path", "/flag"], str(tmp_path))
@@ -280,7 +280,7 @@ def test_the_settings_are_those_of_flags_then_variables_then_the_file(tmp_path):
     assert [found[key] for key in ("bolt-path", "engine-path", "tls-cert")] == [
         "/flag",
         "/variable",
-        f"{tmp_path}/süd/it's #1",
+        f"{tmp_path}/süd/it's#1",
     ]
 
 

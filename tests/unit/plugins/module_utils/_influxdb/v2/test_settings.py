@@ -163,3 +163,8 @@ def test_a_configured_flag_is_told_from_its_default(tmpdir, variable, config, ex
     path.write(config)
     environment = {"INFLUXD_USE_HASHED_TOKENS": variable}
     assert settings.configured_flag("use-hashed-tokens", environment, str(path)) is expected
+
+
+def test_a_number_sign_in_quotes_begins_no_comment():
+    """InfluxDB 2.7.12 prints such a value in single quotes."""
+    assert settings.parse("tls-cert: 'it''s #1'\n") == {"tls-cert": "it's #1"}
