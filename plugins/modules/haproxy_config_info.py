@@ -86,7 +86,9 @@ def execute(params, _check_mode):
     """Return whether HAProxy accepts the configuration, and its error if it does not."""
     start = service_start(params["service"], params["program"], params["pid"])
     error = validate(params["program"], start, params["config"])
-    edited = unloaded_edits(params["program"], params["pid"]) if params["pid"] else {}
+    edited = {}
+    if params["pid"]:
+        edited = unloaded_edits(params["program"], params["pid"])
     return {"changed": False, "valid": not error, "error": error, "edited": edited}
 
 

@@ -35,7 +35,7 @@ from .products.registry import PRODUCTS
 from .record import Record
 
 try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Mapping  # noqa: F401 (read by type comments)
 
     from .host import Host  # noqa: F401
     from .procedure import Procedure  # noqa: F401
@@ -268,7 +268,9 @@ def _describe(work, earlier):
         path_text(path) for path in paths + work.host.product.superseded_data() if os.path.lexists(path)
     ]
     current["has_rollback"] = history.has_rollback(record.state_dir, manifest)
-    own = record.fields if record.is_about(work.backup) else {}
+    own = {}  # type: Mapping[str, Any]
+    if record.is_about(work.backup):
+        own = record.fields
     found = {
         "changed": False,
         "finished": True,

@@ -82,12 +82,12 @@ def provide_copies(work, is_lost=False):
     if record.has(SAVED) or not _is_usable(work):
         with location.watching(os_path(work.backup["path"])):
             verify_listing(os_path(work.backup["path"]), work.manifest, work.meter)
-            prepare_anew(work, lambda: _plan(work), _copy)
+            prepare_from_scratch(work, lambda: _plan(work), _copy)
     elif not is_resumed and record.has(BEGUN):  # the server may have changed since
         record.save({"done": [PREPARED], "failure": None})
 
 
-def prepare_anew(work, plan, copy):
+def prepare_from_scratch(work, plan, copy):
     # type: (Work, Callable[[], Stored], Callable[[Work], None]) -> None
     """Replace any earlier record and its copies. plan() returns the fields about the places."""
     record = work.record

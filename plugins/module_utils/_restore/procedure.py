@@ -90,9 +90,11 @@ class Work(object):
         self.meter = meter
         self.options = options
         # A restore that has begun with one of these options ends with it, even if it gets a new record.
-        unfinished = record.fields if record.is_unfinished() else {}
-        self.is_drill = bool(options.get("drill") or unfinished.get("is_drill"))
-        self.keeps_expired = bool(options.get("keep_expired") or unfinished.get("keeps_expired"))
+        self.is_drill = bool(options.get("drill"))
+        self.keeps_expired = bool(options.get("keep_expired"))
+        if record.is_unfinished():
+            self.is_drill |= bool(record.fields.get("is_drill"))
+            self.keeps_expired |= bool(record.fields.get("keeps_expired"))
 
     def is_single(self):
         # type: () -> bool

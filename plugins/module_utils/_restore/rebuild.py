@@ -7,7 +7,7 @@
 It places the backup's package and configuration, and no data. The member starts in maintenance mode, and closed to clients
 (_couchdb/config/shared_settings.py): the flag is in its files before the service can start.
 
-Until the last state, the rebuild counts as unfinished, so the other playbooks refuse the node. There is no way back and
+Until the last state, the rebuild counts as unfinished, so the other playbooks refuse the node. There is no rollback and
 no undo: its former files may have purged documents and revoked rights.
 """
 
@@ -97,7 +97,7 @@ def require_credentials(work):
 
 def provide_copies(work):
     # type: (Work) -> None
-    """Begin anew if the configuration was removed during an interruption. The peers have the data."""
+    """Start over if the configuration was removed during an interruption. The peers have the data."""
     is_lost = False
     if work.record.is_resumed_by(work.backup) and work.record.awaits_start():
         is_lost = not all(map(os.path.isfile, couchdb_files.editable(_backup_files(work))))

@@ -16,10 +16,10 @@ _backup/damage.py read some of them too.
 A repeated run continues after the last state, except in these cases:
 
     begun, but no marker    it continues at "prepared", because the server may have changed since
-    started, and no marker  it begins anew only if the data is gone again, or by a decision (serving.py)
-    failure and marker      it ends the return, and then begins anew
+    started, and no marker  it starts over only if the data is gone again, or by a decision (serving.py)
+    failure and marker      it ends the return, and then starts over
 
-A restore or rebuild also begins anew if another backup is chosen, if its copies are no longer whole before "saved", if
+A restore or rebuild also starts over if another backup is chosen, if its copies are no longer whole before "saved", if
 restored files have gone after "replaced", or if the option "again" is set after "starting".
 """
 
@@ -49,7 +49,7 @@ JOINED = "joined"  # it has its peers' administrators and other login settings
 INDEXED = "indexed"  # the wait for its views has ended
 REBUILT = "rebuilt"  # the controller has seen it catch up, and has released it
 
-# The way back. Before "saved", there is nothing to put back. After "returned", the marker and the record go.
+# The rollback. Before "saved", there is nothing to put back. After "returned", the marker and the record go.
 UNFILLED = "unfilled"  # the partial copies of an undo are removed
 KEPT = "kept"  # the data in place, which may be more than a copy, is moved or copied aside
 EMPTIED = "emptied"  # the data directories are empty again
@@ -66,7 +66,7 @@ _BACK = {
     PUT_BACK: RETURNED,
 }
 BACK_FROM_RESTORE = {CLEARED: EMPTIED, FILLED: EMPTIED, INSTALLED: EMPTIED, REPLACED: EMPTIED}
-"""The state that follows each on the way back. Until the start, the data in place is only a copy of the backup."""
+"""The state that follows each in a rollback. Until the start, the data in place is only a copy of the backup."""
 BACK_FROM_RESTORE.update(_BACK)
 BACK_FROM_UNDO = {CLEARED: UNFILLED, FILLED: KEPT, INSTALLED: KEPT, REPLACED: KEPT}
 """Likewise. The data that an undo places has no other copy."""

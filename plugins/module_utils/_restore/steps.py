@@ -242,7 +242,7 @@ def end_earlier_changes(work):
     history.end_changes(record.state_dir, work.host.product, record.fields["stopped_at"])
 
 
-# The way back
+# The rollback
 
 
 def put_data_back(work):

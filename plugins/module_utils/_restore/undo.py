@@ -106,7 +106,7 @@ def provide_former_files(work):
     places = [vars(place) for place in _plan(work)]
     is_current = is_prepared and not record.has(states.BEGUN) and record.fields["places"] == places
     if not is_current or not os.path.isdir(record.workspace):
-        preparation.prepare_anew(work, lambda: {"places": places}, _fill_workspace)
+        preparation.prepare_from_scratch(work, lambda: {"places": places}, _fill_workspace)
 
 
 def _fill_workspace(work):
@@ -232,7 +232,7 @@ def log(work):
     history.log(work.record, "undid a restore, which has brought back {version}".format(**work.manifest))
 
 
-# The way back
+# The rollback
 
 
 def remove_partial_copies(work):

@@ -45,7 +45,9 @@ class _Upgrade(NamedTuple):
 
     @property
     def runs(self) -> tuple[str, ...]:
-        return self.node.latest_upgrade.runs if self.node.latest_upgrade else ()
+        if not self.node.latest_upgrade:
+            return ()
+        return self.node.latest_upgrade.runs
 
     @property
     def marks(self) -> set[str]:

@@ -149,7 +149,9 @@ def read(client, databases):
     """Return the jobs of a server that has these databases."""
     found = []
     for database in filter(names.is_replicator, databases):
-        entries = client.replications(database) if SCHEDULER.applies_to(client.api()) else {}
+        entries = {}
+        if SCHEDULER.applies_to(client.api()):
+            entries = client.replications(database)
         for document in paging.documents(client, database):
             has_ended = document.get("_replication_state") in ("completed", "failed")
             if not has_ended and all(document.get(side) for side in SIDES):

@@ -181,12 +181,13 @@ def _describe_owner(name, files, new_files, run):
     version = run(["dpkg-query", "-W", "-f", "${Version}", name]).out
     removal = run(["dpkg"] + DRY_RUN + ["--remove", name])
     owned = [file.path for file in listed_files(run(["dpkg-query", "-L", name]).out)]
+    programs = [path for path in owned if path not in new_files and _is_program(path)]
     return {
         "name": name,
         "version": version,
         "files": files,
         "needed": failure_text(removal) if removal.rc else "",
-        "programs": [path for path in owned if path not in new_files and _is_program(path)],
+        "programs": programs,
     }
 
 

@@ -183,14 +183,18 @@ class _Hold(Hold):
         self._files = files
         self._settings = couchdb_files.settings(files)
         self._editable = [path for path in couchdb_files.ini_files(files) if files.is_replaced(path)]
-        self._wanted = {} if self._has_nothing_to_hold() else dict(HOLD)
+        self._wanted = dict(HOLD)
+        if self._has_nothing_to_hold():
+            self._wanted = {}
         url = self._settings.get(("nouveau", "url"), "http://127.0.0.1")
         if self._settings.get(NOUVEAU) == "true" and not OWN_NOUVEAU.match(url):
             self._wanted[NOUVEAU] = "false"
 
     def named(self):
         # type: () -> List[str]
-        return ["the search service Nouveau"] if NOUVEAU in self._wanted else []
+        if NOUVEAU in self._wanted:
+            return ["the search service Nouveau"]
+        return []
 
     def is_marked(self):
         # type: () -> bool

@@ -126,7 +126,9 @@ def _predict(node: Restore, restored_at: float) -> Result:
 def _is_settled(node: Restore, restored_at: float) -> bool:
     """Return whether an earlier run has left nothing to do. Raises FleetError for documents that it has not kept."""
     path = f"{node.state_dir}/{OUTCOME}"
-    outcome = node.host.read_json(path) if node.host.exists(path) else {}
+    outcome = {}
+    if node.host.exists(path):
+        outcome = node.host.read_json(path)
     if outcome.get("restored_at") != restored_at:
         return not _predict(node, restored_at)["changed"]
     if outcome["left"] and node.keep == RESTORED:

@@ -45,6 +45,18 @@ def reach(node: Restore, state: str) -> None:
     node.steps += [state]
 
 
+def prepare(node: Restore) -> None:
+    reach(node, "prepared")
+
+
+def planned(node: Restore) -> str:
+    return common.would(node, f"The restore of {node.found['name']}")
+
+
+def already_done(node: Restore) -> str:
+    return wording.already_restored(node.found, "drop its databases first")
+
+
 def after_failure(node: Restore) -> None:
     if "started" in node.steps:
         node.notes += [wording.success(node)]
@@ -55,11 +67,11 @@ PROCEDURE = Procedure(
     requirements=[common.require_same_choice, refuse_drill],
     needs_decisions=common.loses_data,
     decisions=[loss, common.about_backup],
-    preparation=[lambda node: reach(node, "prepared"), common.take_turn],
+    preparation=[prepare, common.take_turn],
     follow_up=[],
-    planned=lambda node: common.would(node, f"The restore of {node.found['name']}"),
+    planned=planned,
     success=wording.success,
-    already_done=lambda node: wording.already_restored(node.found, "drop its databases first"),
+    already_done=already_done,
     after_failure=after_failure,
     reach=reach,
 )

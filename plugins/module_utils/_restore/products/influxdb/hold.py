@@ -140,7 +140,8 @@ class InfluxDBHold(Hold):
 def require_disarmed(due, found, has_same_logins):
     # type: (List[Sender], List[Sender], bool) -> None
     """Check the copy of a temporary server. found: its senders."""
-    missing = {sender.name for sender in due} - {sender.name for sender in found if sender.is_disarmed}
+    disarmed = {sender.name for sender in found if sender.is_disarmed}
+    missing = {sender.name for sender in due} - disarmed
     if missing:
         raise FleetError("The temporary server has not stored the change of the " + name_list(sorted(missing)))
     if not has_same_logins:

@@ -59,8 +59,10 @@ class CouchDB(Product):
         choice.require_known(peers, self._erlang_names(), backup)
 
     def decisions(self) -> list[Finding]:
-        about_peers = couchdb_peers.expected(self.node) if self._acts_for_peers() else []
-        return [*about_peers, *about_search(self.node)]
+        findings: list[Finding] = []
+        if self._acts_for_peers():
+            findings += couchdb_peers.expected(self.node)
+        return [*findings, *about_search(self.node)]
 
     def ask_replaced_server(self) -> None:
         if self._acts_for_peers():
