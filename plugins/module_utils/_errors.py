@@ -19,11 +19,7 @@ import os
 import re
 
 from ._payload import compile_once
-
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Mapping, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ._typing import Any, Callable, Dict, Iterable, List, Mapping, Optional  # noqa: F401
 
 # Every module imports this file before most of its other code.
 compile_once()

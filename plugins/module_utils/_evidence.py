@@ -21,10 +21,7 @@ __metaclass__ = type
 import collections
 import time
 
-try:
-    from typing import Any, Iterable, List, Mapping, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ._typing import Any, Iterable, List, Mapping, Optional  # noqa: F401
 
 INTERRUPTED = "server-interrupted"
 RELAPSED = "node-relapsed"

@@ -26,13 +26,9 @@ from ._owners import survey
 from ._packages.archive import installation
 from ._packages.installed import architecture, of_image, package, unprotected_conffiles
 from ._runtime.current import runtime
+from ._typing import Any, Callable, Dict, List  # noqa: F401
 
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-
-    Runner = Callable[[List[str]], Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Runner = Callable[[List[str]], Any]
 
 SECRET_SETTING = re.compile(
     # Only at the start of a word, or a long one would be searched again from each of its characters.

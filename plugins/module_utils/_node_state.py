@@ -21,14 +21,10 @@ import collections
 import re
 
 from ._release import FORM, number
+from ._typing import Any, Callable, Dict, List, Optional, Sequence, Tuple  # noqa: F401
 from ._version_rules.influxdb import V1_PREFIX, V2_PREFIX
 
-try:
-    from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
-
-    Change = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Change = Dict[str, Any]
 
 # The phases of a change.
 BEGUN = "begun"

@@ -20,10 +20,7 @@ __metaclass__ = type
 
 import re
 
-try:
-    from typing import Any, List, Mapping, Optional, Sequence  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ._typing import Any, List, Mapping, Optional, Sequence  # noqa: F401
 
 ACCEPT_PARTIAL = "verification-partial"
 

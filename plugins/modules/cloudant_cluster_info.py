@@ -230,11 +230,7 @@ from ..module_utils._couchdb.api.client import CLUSTER_ARGUMENTS, connect
 from ..module_utils._couchdb.node.cluster import read_cluster
 from ..module_utils._couchdb.node.lost_member import read_peers
 from ..module_utils._errors import run_module
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "members": {"type": "list", "elements": "str"},

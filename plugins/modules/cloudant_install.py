@@ -134,11 +134,7 @@ reason:
 from ..module_utils._cloudant_local.host import Host
 from ..module_utils._cloudant_local.install import ARGUMENTS, Installation
 from ..module_utils._errors import run_module
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 
 def install(options, check_mode):

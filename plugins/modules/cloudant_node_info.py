@@ -144,11 +144,7 @@ reason:
 from ..module_utils._couchdb.api.client import ARGUMENTS, connect
 from ..module_utils._couchdb.node.node import read_node
 from ..module_utils._errors import run_module
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 GATHER = {
     "type": "list",

@@ -89,11 +89,7 @@ from ..module_utils._couchdb.node.stalled_logins import PatientClient
 from ..module_utils._errors import FleetError, name_list, run_module
 from ..module_utils._host.job import monotonic
 from ..module_utils._http.connection import targets
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict, List  # noqa: F401
 
 REBUILT = {"stall_timeout": {"type": "int", "default": 3600}}
 ARGUMENTS = {

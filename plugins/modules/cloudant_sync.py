@@ -202,11 +202,7 @@ from ..module_utils._couchdb.api.client import connect
 from ..module_utils._couchdb.node.sync import ARGUMENTS, compare
 from ..module_utils._errors import run_module
 from ..module_utils._host.job import monotonic
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 SPEC = {"argument_spec": ARGUMENTS}
 

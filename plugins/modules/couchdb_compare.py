@@ -267,18 +267,15 @@ marks:
 import time
 
 from ..module_utils._couchdb.api.client import connect
-from ..module_utils._couchdb.api.pair import silent
+from ..module_utils._couchdb.api.pair import (
+    Report,  # noqa: F401
+    silent,
+)
 from ..module_utils._couchdb.compare import unreplicated
 from ..module_utils._couchdb.compare.compare import SPEC, compare
 from ..module_utils._errors import run_module
 from ..module_utils._host.job import monotonic
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-
-    from ..module_utils._couchdb.api.pair import Report  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 
 def execute(params, check_mode, report=silent):

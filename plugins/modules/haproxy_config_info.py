@@ -67,11 +67,7 @@ edited:
 from ..module_utils._errors import run_module
 from ..module_utils._haproxy.observer import unloaded_edits
 from ..module_utils._haproxy.validation import service_start, validate
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "service": {"type": "str", "default": "haproxy"},

@@ -155,11 +155,7 @@ reason:
 
 from ..module_utils._errors import run_module
 from ..module_utils._haproxy.statistics import overview, read, spec
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 SPEC = spec(backend={"type": "str"})
 

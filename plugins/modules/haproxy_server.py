@@ -117,11 +117,7 @@ import time
 from ..module_utils._errors import run_module
 from ..module_utils._haproxy.server import STATES, ensure
 from ..module_utils._haproxy.statistics import spec
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 SPEC = spec(
     state={"type": "str", "choices": list(STATES), "required": True},

@@ -53,11 +53,7 @@ import re
 
 from ..module_utils._errors import FleetError, run_module
 from ..module_utils._http import session
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 NO_RESPONSE = -1  # the status of a request that got no response
 SPEC = {

@@ -132,16 +132,14 @@ import time
 from ..module_utils._errors import FleetError, run_module
 from ..module_utils._host.job import detach, wait_until
 from ..module_utils._host.store import read_json, write_json
-from ..module_utils._http.ready import Probe, describe
+from ..module_utils._http.ready import (
+    Probe,
+    ProbeResult,  # noqa: F401
+    describe,
+)
+from ..module_utils._typing import Any, Callable, Dict  # noqa: F401
 
-try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
-
-    from ..module_utils._http.ready import ProbeResult  # noqa: F401
-
-    Record = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Record = Dict[str, Any]
 
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["started", "stopped"], "required": True},

@@ -115,11 +115,7 @@ from ..module_utils._host.command import run_command
 from ..module_utils._influxdb.cluster.backup import backup
 from ..module_utils._influxdb.cluster.influxd_ctl import arguments
 from ..module_utils._influxdb.cluster.meta import local_meta_node
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = arguments(
     dest={"type": "path", "required": True},

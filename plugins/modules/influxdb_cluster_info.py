@@ -287,11 +287,7 @@ from ..module_utils._influxdb.cluster import data_nodes
 from ..module_utils._influxdb.cluster.cluster import read_cluster
 from ..module_utils._influxdb.cluster.meta import MetaNode, spec
 from ..module_utils._influxdb.cluster.replicas import require_equal
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 OPTIONS = {
     "shards": {"type": "bool", "default": True},

@@ -165,11 +165,7 @@ reason:
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.cluster.changes import AdminMetaNode, spec
 from ..module_utils._influxdb.cluster.rebalance import Rebalance
-
-try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Callable, Dict  # noqa: F401
 
 SPEC = spec(
     remove={"type": "bool", "default": False},

@@ -130,11 +130,7 @@ from ..module_utils._http.connection import LOGIN
 from ..module_utils._influxdb.cluster.influxd_ctl import arguments
 from ..module_utils._influxdb.cluster.meta import local_meta_node
 from ..module_utils._influxdb.transfer.restore import restore
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = arguments(
     backup={"type": "path", "required": True},

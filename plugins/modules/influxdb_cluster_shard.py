@@ -90,11 +90,7 @@ from ..module_utils._errors import run_module
 from ..module_utils._influxdb.cluster.changes import AdminMetaNode, spec
 from ..module_utils._influxdb.cluster.removal import ACCEPT
 from ..module_utils._influxdb.cluster.shard import set_copy
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 SPEC = spec(
     shard={"type": "int", "required": True},

@@ -71,11 +71,7 @@ import time
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.cluster.changes import AdminMetaNode, spec
 from ..module_utils._influxdb.cluster.truncation import ACCEPT_FUTURE, truncate
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 SPEC = spec(
     delay={"type": "int", "default": 60},

@@ -123,11 +123,7 @@ from ..module_utils._errors import run_module
 from ..module_utils._host.job import detach
 from ..module_utils._influxdb.transfer.call import Call
 from ..module_utils._influxdb.transfer.compare import OPTIONS, Comparison
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 
 def execute(params, check_mode):

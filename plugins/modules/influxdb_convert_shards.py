@@ -103,11 +103,7 @@ from ..module_utils._host.paths import os_path, path_text
 from ..module_utils._influxdb.formats.shards import DIRECTORY_OPTIONS
 from ..module_utils._influxdb.metastore.process import refuse_running
 from ..module_utils._influxdb.storage.shard_conversion import Conversion, rehearse
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict, List  # noqa: F401
 
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,

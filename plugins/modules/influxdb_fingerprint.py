@@ -221,11 +221,7 @@ import time
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.api.client import ARGUMENTS, connect
 from ..module_utils._influxdb.fingerprint.fingerprint import LEVELS, fingerprint
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 OPTIONS = {
     "level": {"type": "str", "choices": list(LEVELS), "default": "points"},

@@ -112,11 +112,7 @@ import time
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.api.client import CLUSTER_ARGUMENTS, connect
 from ..module_utils._influxdb.cluster.hinted_handoff import read_hinted_handoff, wait_until_drained
-
-try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Callable, Dict  # noqa: F401
 
 SPEC = {
     "argument_spec": dict(

@@ -195,11 +195,7 @@ from ..module_utils._errors import run_module
 from ..module_utils._influxdb.api.client import ARGUMENTS, connect
 from ..module_utils._influxdb.api.metadata import read_info
 from ..module_utils._influxdb.observe.service import observe
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 GATHER = {
     "type": "list",

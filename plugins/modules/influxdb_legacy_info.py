@@ -194,11 +194,7 @@ from ..module_utils._influxdb.legacy.connection import connect
 from ..module_utils._influxdb.legacy.forecast import forecast
 from ..module_utils._influxdb.legacy.info import read_legacy, shards_of
 from ..module_utils._influxdb.legacy.storage import STORAGE_ARGUMENTS, Storage
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 PARTS = ["metadata", "shards", "storage"]
 OPTIONS = dict(

@@ -122,11 +122,7 @@ reason:
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.api.client import ARGUMENTS, connect
 from ..module_utils._influxdb.transfer.metadata_copy import copy_metadata, require_logins, unconfirmed
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 OPTIONS = {
     "metadata": {"type": "dict", "required": True},

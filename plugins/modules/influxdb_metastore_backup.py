@@ -148,11 +148,7 @@ from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
 from ..module_utils._influxdb.formats.shards import DIRECTORY_OPTIONS
 from ..module_utils._influxdb.metastore.backup import backup
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,

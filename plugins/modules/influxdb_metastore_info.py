@@ -174,11 +174,7 @@ from ..module_utils._errors import run_module
 from ..module_utils._host.paths import os_path
 from ..module_utils._influxdb.formats.meta_file import counts, load, password_digests
 from ..module_utils._influxdb.metastore.stored_metadata import masked_subscriptions, to_api_metadata
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 
 def info(path):

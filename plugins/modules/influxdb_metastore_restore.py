@@ -178,11 +178,7 @@ import time
 from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
 from ..module_utils._influxdb.metastore.restore_task import restore
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "backup": {"type": "path", "required": True},

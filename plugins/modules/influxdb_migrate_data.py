@@ -196,11 +196,7 @@ import time
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.legacy.connection import connect
 from ..module_utils._influxdb.legacy.migration import OPTIONS, Migration
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 
 def migrate(params, check_mode):

@@ -114,11 +114,7 @@ reason:
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.legacy.migrated_shards import MigratedShards
 from ..module_utils._influxdb.legacy.storage import STORAGE_ARGUMENTS, Storage
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 OPTIONS = dict(STORAGE_ARGUMENTS, state={"type": "str", "choices": ["absent", "present"], "default": "present"})
 

@@ -66,11 +66,7 @@ from ..module_utils._errors import run_module
 from ..module_utils._evidence import sentences_of, subjects_of
 from ..module_utils._http.connection import LOGIN
 from ..module_utils._influxdb.observe import pending
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "product": {"type": "str", "choices": ["influxdb", "influxdb_data", "influxdb_meta"], "default": "influxdb"},

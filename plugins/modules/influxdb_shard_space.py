@@ -164,17 +164,16 @@ reason:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.legacy.client import ARGUMENTS, STILL_0_7, parse_version
+from ..module_utils._influxdb.legacy.client import (
+    ARGUMENTS,
+    STILL_0_7,
+    Client,  # noqa: F401
+    parse_version,
+)
 from ..module_utils._influxdb.legacy.connection import connect
 from ..module_utils._influxdb.legacy.shard_space import DEFAULTS, VALUES, ShardSpace, require_valid
+from ..module_utils._typing import Any, Dict, List  # noqa: F401
 from ..module_utils._version_rules.influxdb import V0_7
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    from ..module_utils._influxdb.legacy.client import Client  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 OPTIONS = dict(
     ARGUMENTS,

@@ -105,11 +105,7 @@ from ..module_utils._influxdb.snapshot import placement, snapshot
 from ..module_utils._influxdb.snapshot.options import FILE_OPTIONS
 from ..module_utils._influxdb.snapshot.restore import Restore
 from ..module_utils._influxdb.verify import job
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS, backup_dir={"type": "path", "required": True}, check_restore={"type": "bool", "default": False}

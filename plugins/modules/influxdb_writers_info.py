@@ -80,11 +80,7 @@ reason:
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.api.client import CLUSTER_ARGUMENTS, connect
 from ..module_utils._influxdb.api.writers import read_writers
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, seconds={"type": "int", "default": 10})}
 

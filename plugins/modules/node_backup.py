@@ -212,11 +212,7 @@ from ..module_utils._host.paths import os_path
 from ..module_utils._influxdb.backup import copying, named_files
 from ..module_utils._restore.losses import FIND_LOSSES
 from ..module_utils._runtime.current import runtime
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["copied", "finished", "absent", "inspected", "listed"], "required": True},

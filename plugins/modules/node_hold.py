@@ -57,11 +57,7 @@ from ..module_utils._host.service import manager
 from ..module_utils._packages import lock
 from ..module_utils._runtime.current import runtime
 from ..module_utils._swap.lease import Lease
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["idle", "stopped", "released", "down"], "required": True},

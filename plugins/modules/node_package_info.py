@@ -124,11 +124,7 @@ why:
 
 from ..module_utils._errors import problem_of, run_module
 from ..module_utils._packages import repository, staging
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "name": {"type": "str", "required": True},

@@ -308,11 +308,7 @@ from ..module_utils._product_names import COUCHDB, INFLUXDB
 from ..module_utils._restore.call import Call
 from ..module_utils._restore.container import ContainerHost
 from ..module_utils._restore.host import host_for
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 STATES = [
     "inspected",

@@ -81,11 +81,7 @@ space:
 from ..module_utils import _product_names
 from ..module_utils._cleanup.summary import summarize
 from ..module_utils._errors import run_module
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},

@@ -14,12 +14,8 @@ import os
 from .._host import links
 from .._host.paths import os_path, path_text
 from .._runtime.layout import is_below
+from .._typing import Any, Dict, Iterable, List  # noqa: F401
 from .writer import allocated
-
-try:
-    from typing import Any, Dict, Iterable, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Size = collections.namedtuple("Size", ["length", "on_disk", "largest_file"])
 ENTRY_BYTES = 4096

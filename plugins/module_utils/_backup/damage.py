@@ -23,12 +23,8 @@ from .._host import latest
 from .._host.job import monotonic
 from .._host.paths import os_path, path_text
 from .._product_names import product_of
+from .._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from . import location, manifest, order
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 RESTORE = "put intact files back, or run dbfleet.upgrade.restore, which chooses the newest whole backup"
 MOUNT_OR_RESTORE = RESTORE + ". If the data disk is only not mounted, stop the server, mount it, and start it"

@@ -13,11 +13,7 @@ import threading
 
 from .._errors import FleetError, is_full
 from .._host.paths import free_space, path_text
-
-try:
-    from typing import Callable, Dict, Iterator, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Callable, Dict, Iterator, List  # noqa: F401
 
 WATCH_SECONDS = 0.2
 

@@ -15,15 +15,11 @@ from .._host import links
 from .._host.files import sync_path
 from .._host.paths import os_path, path_text
 from .._runtime.layout import is_below
+from .._typing import Any, Callable, Dict  # noqa: F401
 from . import streams
 from .location import watching
 from .manifest import FILES, PACKAGE, altered, entries
 from .verify import require_checksum, stored_file
-
-try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def extract(backup, path, dest, meter, omit=lambda _path: False):

@@ -16,12 +16,8 @@ import grp
 from .._errors import FleetError
 from .._host.paths import path_text
 from .._runtime.layout import is_below
+from .._typing import Any, Callable, Dict, Iterable, List, Optional  # noqa: F401
 from . import manifest
-
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def members_of(group):

@@ -25,13 +25,9 @@ from .._host import lock as node_lock
 from .._host.job import STDERR, STDIN, STDOUT, Lock, detach, fork, wait_until
 from .._host.paths import free_space, os_path, path_text
 from .._host.store import make_dir, native, read_json, write_json
+from .._typing import Any, Callable, Dict  # noqa: F401
 from .disk_watch import full_disk, writing_in
 from .meter import Meter
-
-try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 RESPONSE_SECONDS = 120
 """How long short work may take."""

@@ -12,12 +12,8 @@ import os
 
 from .._host.paths import free_space, os_path, path_text
 from .._host.procfs import mount_entries, read_text
+from .._typing import Any, Dict  # noqa: F401
 from . import damage
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 NETWORK_TYPES = ("nfs", "nfs4", "cifs", "smb3", "ceph", "lustre", "fuse.glusterfs", "fuse.sshfs")
 LOOPBACK = ("localhost", "127.", "[::1]")

@@ -21,11 +21,7 @@ from .._host import declared_mounts, procfs
 from .._host.mounts import mount_table
 from .._host.paths import list_dir, os_path, path_text
 from .._runtime.layout import is_below
-
-try:
-    from typing import Iterable, Iterator, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Iterable, Iterator, List  # noqa: F401
 
 IN_STATE_DIR = "full-backup"
 """The directory for a backup that an irreversible upgrade takes by default."""

@@ -18,11 +18,7 @@ import re
 import socket
 
 from .._host.procfs import read_text
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 
 LOCAL_ROUTE = re.compile(r"-- ([\d.]+)\n(?:\s+/.*\n)*?\s+/32 host LOCAL")
 """An address of the machine in /proc/net/fib_trie."""

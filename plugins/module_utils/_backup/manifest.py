@@ -52,13 +52,9 @@ from .._errors import FleetError
 from .._host.files import sync_path
 from .._host.paths import path_text, status, unreadable
 from .._host.store import native, replace
+from .._typing import Any, Dict, Iterator  # noqa: F401
 from .location import require_private, watching
 from .machine import has_hostname
-
-try:
-    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 FORMAT = 1
 FINISHED = "manifest.json"

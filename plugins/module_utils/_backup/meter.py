@@ -11,11 +11,7 @@ __metaclass__ = type
 from .._host.job import monotonic
 from .._host.progress import speed
 from .._host.workers import Throttle
-
-try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, Dict  # noqa: F401
 
 REPORT_SECONDS = 1.0
 

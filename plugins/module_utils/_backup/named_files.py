@@ -25,12 +25,8 @@ from .._host.paths import list_dir, os_path, path_text
 from .._limits import CONFIGURATION
 from .._runtime.current import runtime
 from .._runtime.layout import is_below
+from .._typing import Any, Callable, Dict, List  # noqa: F401
 from .contents import links_on
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Setting = collections.namedtuple("Setting", ["name", "value", "directory"])
 """directory: where a relative path begins. Both are as the server sees them."""

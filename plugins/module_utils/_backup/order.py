@@ -17,12 +17,8 @@ import calendar
 import os
 import time
 
+from .._typing import Any, Dict  # noqa: F401
 from . import location, manifest
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 STEP = 0.001
 

@@ -19,12 +19,8 @@ from .._errors import FleetError
 from .._host.job import monotonic
 from .._host.paths import matches, os_path, path_text, status
 from .._product_names import product_of
+from .._typing import Any, Dict, List  # noqa: F401
 from . import damage, location, manifest, order
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 WHOLE = "whole"
 DAMAGED = "damaged"

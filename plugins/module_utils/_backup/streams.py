@@ -13,10 +13,7 @@ import errno
 import hashlib
 import os
 
-try:
-    from typing import Any, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Tuple  # noqa: F401
 
 CHUNK_BYTES = 256 << 10
 ZEROS = b"\0" * CHUNK_BYTES

@@ -18,15 +18,11 @@ import stat
 
 from .._host.files import sync_path
 from .._host.paths import list_dir, os_path, path_text, status
+from .._typing import Any, Dict, Iterator, List, Set  # noqa: F401
 from . import streams
 from .location import watching
 from .manifest import FILES, PACKAGE, altered, entries, require_entries
 from .without_data import is_left_out
-
-try:
-    from typing import Any, Dict, Iterator, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 OF_FILE_SERVERS = re.compile(r"\.DS_Store$|\._|\.AppleDouble$|\.?@|Thumbs\.db$|desktop\.ini$", re.IGNORECASE)
 """The names of what a NAS and its clients add. Outside files/ and package/, any other may be the operator's."""

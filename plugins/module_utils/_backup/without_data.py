@@ -9,12 +9,8 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from .._runtime.layout import is_below
+from .._typing import Any, Dict, Mapping  # noqa: F401
 from .manifest import FILES
-
-try:
-    from typing import Any, Dict, Mapping  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 REBUILD = "rebuild"
 """A key of such a manifest, and of the marker of an unfinished rebuild. No stored backup has it."""

@@ -24,12 +24,8 @@ from ansible.module_utils.common.text.converters import to_bytes
 from .._errors import FleetError
 from .._host import links
 from .._host.paths import list_dir, path_text, status, unless_removed
+from .._typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401
 from . import manifest, streams
-
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 NOT_STORED = (errno.EPERM, errno.EACCES, errno.EINVAL, errno.EOPNOTSUPP, errno.ENOSYS)
 """How a storage refuses owners, modes or links."""

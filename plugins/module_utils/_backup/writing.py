@@ -24,6 +24,7 @@ from .._host.paths import free_space, os_path, path_text
 from .._host.store import read_json, write_json
 from .._runtime.layout import is_below
 from .._text import byte_size
+from .._typing import Any, Callable, Dict  # noqa: F401
 from . import damage, groups, location, machine, manifest, order, streams
 from .contents import Contents, Size, measure, outermost  # noqa: F401 (Size is read by type comments)
 from .disk_watch import writing_in
@@ -31,11 +32,6 @@ from .job import is_full
 from .meter import Meter
 from .verify import read_back
 from .writer import Writer
-
-try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 UNFINISHED = "full-backup-unfinished.json"
 HEADROOM = 0.1

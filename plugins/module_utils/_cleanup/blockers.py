@@ -23,12 +23,8 @@ from .. import _product_names
 from .._errors import split_remedy
 from .._host import change_record, journal, lock, run_state
 from .._host.store import read_json
+from .._typing import Any, Dict, Iterable, Iterator, List  # noqa: F401
 from .._verdict import objection
-
-try:
-    from typing import Any, Dict, Iterable, Iterator, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 OPEN = {
     "influxdb_legacy": "an upgrade of InfluxDB 0.7 or 0.8 is unfinished",

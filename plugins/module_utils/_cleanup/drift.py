@@ -30,12 +30,8 @@ from .._influxdb.snapshot import snapshot
 from .._node_state import APPLIED, FINDINGS, Evidence, state_of
 from .._packages import installed
 from .._release import number
+from .._typing import Any, Callable, Dict, Iterable, Iterator, List  # noqa: F401
 from . import container, relapse
-
-try:
-    from typing import Any, Callable, Dict, Iterable, Iterator, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Finding = collections.namedtuple("Finding", ["id", "problem", "remedy"])
 """id: what fleet_accept must contain for the cleanup to go ahead."""

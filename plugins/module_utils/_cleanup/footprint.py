@@ -21,12 +21,8 @@ from .._host.paths import matches, path_text
 from .._host.store import read_json
 from .._packages.deb.conffiles import REBUILT
 from .._packages.rpm.rpm_file import BUILD_HOST
+from .._typing import Any, Callable, Dict, List  # noqa: F401
 from . import former_formats, leftovers
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 FILES = (
     "/etc/default/*.dbfleet",

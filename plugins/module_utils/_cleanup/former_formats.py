@@ -28,12 +28,8 @@ from .._packages import installed
 from .._product_names import COUCHDB
 from .._release import number
 from .._runtime.layout import Layout
+from .._typing import Any, Callable, Dict, List  # noqa: F401
 from . import container, leftovers
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 NAME = "00-dbfleet-rollback.ini"
 DEFAULT_ETC = "/opt/couchdb/etc"

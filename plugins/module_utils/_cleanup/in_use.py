@@ -19,12 +19,8 @@ import os
 
 from .._host import procfs
 from .._host.paths import path_text
+from .._typing import Dict, List  # noqa: F401
 from .leftovers import walk
-
-try:
-    from typing import Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def used_paths(directories, proc="/proc"):

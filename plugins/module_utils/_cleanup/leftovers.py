@@ -38,11 +38,7 @@ from .._influxdb.storage.shard_conversion import KEPT, Conversion
 from .._influxdb.trial.workspace import Workspace
 from .._product_names import COUCHDB, product_of
 from .._swap.places import RESTORE_SUFFIX
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, Iterator, List, Optional, Set  # noqa: F401
 
 # The kinds of item, as node_cleanup reports them.
 BACKUP = "backup"

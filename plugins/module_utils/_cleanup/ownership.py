@@ -24,12 +24,8 @@ from .._product_names import COUCHDB, INFLUXDB, product_of
 from .._runtime import successor
 from .._runtime.container import Container
 from .._runtime.layout import is_below
+from .._typing import Any, Dict, Iterable, List, Set, Tuple  # noqa: F401
 from . import leftovers
-
-try:
-    from typing import Any, Dict, Iterable, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DIRECTORIES = "directories_by_product"
 """In leftovers.RECORD. Releases before 0.7.0 recorded only the directories."""

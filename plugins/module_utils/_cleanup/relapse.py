@@ -23,11 +23,7 @@ from .._host.store import read_json
 from .._http.ready import Probe
 from .._runtime.current import selected
 from .._swap import health
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, Dict, List  # noqa: F401
 
 _SERVICE_FILE = re.compile(r".*/([^/@]+)\.service$|/etc/(?:rc\.d/)?init\.d/([^/]+)$")
 

@@ -36,14 +36,10 @@ from .._host.paths import list_dir, os_path, path_text
 from .._host.store import make_dir, read_json, write_json
 from .._influxdb.trial.workspace import Workspace
 from .._product_names import product_of
+from .._typing import Any, Dict, Iterator, List, Tuple  # noqa: F401
 from . import blockers, drift, former_formats, in_use, leftovers, ownership
 from .container import remove_view
 from .leftovers import RECORD
-
-try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 CHANGE_RECORDS = (journal.NAME, "swap.json", JOB + ".json", "influxdb_to_enterprise.json", RECORD)
 """Any of these files shows that a directory is a state directory, and not one that was named by mistake."""

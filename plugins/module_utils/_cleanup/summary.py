@@ -15,12 +15,8 @@ from .._host import lock, outstanding, run_state
 from .._host.command import run_command
 from .._host.paths import os_path
 from .._host.store import read_json
+from .._typing import Any, Dict, List  # noqa: F401
 from . import blockers, footprint, leftovers, removal
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def summarize(state_dir, accept, product=""):

@@ -15,10 +15,7 @@ __metaclass__ = type
 import collections
 import re
 
-try:
-    from typing import Any, Dict, Iterable, List, Optional, Sequence, Union  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, Iterable, List, Optional, Sequence, Union  # noqa: F401
 
 Call = collections.namedtuple("Call", ["endpoint", "method", "status", "user", "parameter", "statements", "has_form"])
 """A logged request that was served, at least in part.

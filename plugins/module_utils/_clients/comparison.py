@@ -23,6 +23,7 @@ import collections
 import time
 
 from .._evidence import not_checked
+from .._typing import Any, Callable, Dict, List  # noqa: F401
 from .usage import (
     UNKNOWN_LOGIN,
     client_listing,
@@ -36,11 +37,6 @@ from .usage import (
     served,
     span,
 )
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MAX_PAUSE = 11
 """The longest pause of a writer that is waited for. Most agents write every ten seconds."""

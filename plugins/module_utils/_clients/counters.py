@@ -10,15 +10,11 @@ __metaclass__ = type
 
 import time
 
+from .._typing import Any, Callable, Dict, List  # noqa: F401
 from .comparison import MAX_PAUSE, POLL
 from .usage import identity, is_counter, timing
 
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-
-    Uses = List[Dict[str, Any]]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Uses = List[Dict[str, Any]]
 
 MAX_PERIOD = 300
 """The longest period for which counters are watched. With a longer one, they count from the server's start."""

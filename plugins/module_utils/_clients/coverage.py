@@ -22,14 +22,9 @@ __metaclass__ = type
 import collections
 
 from .._evidence import not_checked, release_note, unknown
+from .._typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Set  # noqa: F401
+from .behavior import Row  # noqa: F401
 from .usage import client_listing, endpoints_of, listing, rounded_down, served, span
-
-try:
-    from typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Set  # noqa: F401 (read by type comments)
-
-    from .behavior import Row  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Change = collections.namedtuple("Change", ["target", "breaks", "is_exempt", "unseen"])
 """What a change to the target version puts at stake.

@@ -15,12 +15,8 @@ __metaclass__ = type
 import collections
 
 from .._errors import FleetError
+from .._typing import Any, Dict, Optional  # noqa: F401
 from .comparison import MAX_PAUSE, RECONNECT
-
-try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 WINDOWS = 5
 """A monitor that fails every 15 seconds misses one of so many windows."""

@@ -34,12 +34,8 @@ from ansible.module_utils.common.text.converters import to_bytes
 from .._host import procfs
 from .._host.command import PATH
 from .._runtime.current import runtime
+from .._typing import Any, Dict, Iterable, Iterator, List, Optional  # noqa: F401
 from .usage import new_horizon, span
-
-try:
-    from typing import Any, Dict, Iterable, Iterator, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MAX_BYTES = 64 << 20
 MAX_SECONDS = 3.0

@@ -14,17 +14,16 @@ import time
 
 from .._errors import FleetError, problem_of
 from .._host import procfs
+from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from . import counters, failures
 from .comparison import MAX_PAUSE, is_stream
-from .usage import is_counter, new_usage, span
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .log_tail import Tail  # noqa: F401
-    from .usage import Tally  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .log_tail import Tail  # noqa: F401
+from .usage import (
+    Tally,  # noqa: F401
+    is_counter,
+    new_usage,
+    span,
+)
 
 DELAY = 10
 """Seconds after which a log must show the reader's own request."""

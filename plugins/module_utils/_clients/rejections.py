@@ -20,16 +20,12 @@ __metaclass__ = type
 import time
 
 from .._errors import FleetError
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 from . import failures
 from .comparison import MAX_PAUSE, POLL, REPEATED, is_nameless_refusal, is_new, is_stream, matching, refused_name
 from .usage import client_name, identity, is_counter, served
 
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    Use = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Use = Dict[str, Any]
 
 LOGIN_REFUSALS = ("HTTP 401", "HTTP 403")
 

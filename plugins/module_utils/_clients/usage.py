@@ -47,11 +47,7 @@ import time
 from ansible.module_utils.common.text.converters import to_native, to_text
 
 from .._text import plural
-
-try:
-    from typing import Any, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401
 
 IDENTITY = ("endpoint", "login", "user", "address", "program", "resource", "refusal")
 FLAGS = ("is_partial", "is_trait")

@@ -18,13 +18,9 @@ __metaclass__ = type
 import collections
 
 from .._evidence import finding
+from .._typing import Any, Callable, Dict, Iterable, List, Optional  # noqa: F401
 from . import coverage
 from .usage import client_name, is_served, listing, span
-
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 class Break(object):

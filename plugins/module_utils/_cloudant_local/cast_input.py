@@ -13,13 +13,9 @@ import re
 
 from .._errors import FleetError
 from .._host import procfs
+from .._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    Settings = Dict[Tuple[str, str], str]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Settings = Dict[Tuple[str, str], str]
 
 GENERATED = "open_ssl"
 """Makes CAST generate a value."""

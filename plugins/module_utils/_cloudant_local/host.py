@@ -27,11 +27,7 @@ from .._host.files import ownership, remove_file, restore_owner, sync_path, writ
 from .._host.job import Log, finish, launch, wait_until
 from .._host.store import read_json, write_json
 from .._packages import installed
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 
 UNPACKED = 3
 """A copy of the installer and its content, in multiples of its size."""

@@ -31,16 +31,14 @@ from .._host.job import Lock
 from .._host.lock import private_dir
 from .._host.run_state import installation
 from .._host.store import read_json
+from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .cast_input import masked, secrets
-from .host import check_installer, read
+from .host import (
+    Host,  # noqa: F401
+    check_installer,
+    read,
+)
 from .node_types import BalancerNode, DatabaseNode
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .host import Host  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ARGUMENTS = {
     "kind": {"type": "str", "choices": ["db", "lb"], "required": True},

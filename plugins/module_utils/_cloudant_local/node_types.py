@@ -26,17 +26,16 @@ from .._errors import FleetError
 from .._haproxy.validation import script_environment
 from .._host import copies
 from .._host.error_output import failure_text
+from .._typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401
 from .cast_input import balancer_node, database_node
-from .host import Owner, owner_of, read
+from .host import (
+    Host,  # noqa: F401
+    Owner,
+    owner_of,
+    read,
+)
 
-try:
-    from typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from .host import Host  # noqa: F401 (read by type comments)
-
-    Links = List[List[str]]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Links = List[List[str]]
 
 ETC = "/opt/cloudant/etc"
 LOCAL_INI = ETC + "/local.ini"

@@ -22,16 +22,17 @@ import struct
 from .._host import procfs
 from .._host.command import run_command
 from .._runtime import view
-from .._runtime.engine import create_command, labels, name_of, networks_of, pid_of
+from .._runtime.engine import (
+    Engine,  # noqa: F401
+    create_command,
+    labels,
+    name_of,
+    networks_of,
+    pid_of,
+)
 from .._runtime.published import borrows_network
+from .._typing import Any, Dict, Iterator, List, Sequence, Set  # noqa: F401
 from .compose_project import LABEL
-
-try:
-    from typing import Any, Dict, Iterator, List, Sequence, Set  # noqa: F401 (read by type comments)
-
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 FLOWS = "/proc/net/nf_conntrack"
 KERNEL_FILES = ("/proc/", "/sys/")

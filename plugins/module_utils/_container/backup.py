@@ -29,14 +29,10 @@ from .._host.store import make_dir, write_json
 from .._runtime import view
 from .._runtime.engine import ANONYMOUS, networks_of
 from .._runtime.layout import is_below
+from .._typing import Any, Dict, List  # noqa: F401
 from . import start_variables
 from .definitions import definition_of
 from .images import ARCHIVE
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DESCRIPTION = "container.json"
 OF_THE_HOST = ("/dev", "/proc", "/run", "/sys", "/usr/share")

@@ -20,14 +20,11 @@ import collections
 
 from .._errors import FleetError, name_list, problem_of
 from .._runtime import description, published
-from .._runtime.engine import name_of
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._runtime.engine import (
+    Engine,  # noqa: F401
+    name_of,
+)
+from .._typing import Any, Dict, List  # noqa: F401
 
 Forecast = collections.namedtuple("Forecast", ["container", "side_effects"])
 """What a definition would create.

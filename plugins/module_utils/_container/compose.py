@@ -22,22 +22,17 @@ import os
 
 from .._errors import FleetError, name_list
 from .._host import procfs
+from .._host.command import Result  # noqa: F401
 from .._runtime import description, view
+from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import image_of
+from .._typing import Any, Dict, List, Optional, Set  # noqa: F401
 from . import compose_files, compose_variables, docker_api, probe_container, recorder
 from .comparison import Forecast
 from .compose_project import CONFIG_HASH, GIVE_VARIABLES, Project
 from .definition import Definition, require_writable, unsafe
 from .plain import Plain
 from .reference import is_valid
-
-try:
-    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-
-    from .._host.command import Result  # noqa: F401 (read by type comments)
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SET_UP_AT_START = ("configs", "secrets", "post_start")
 """With one of these keys, Compose must start the service, and not the engine."""

@@ -12,12 +12,8 @@ import os
 import re
 
 from .._host import procfs, unit_files
+from .._typing import Dict, Iterator, List, Match, Set  # noqa: F401
 from .reference import parse
-
-try:
-    from typing import Dict, Iterator, List, Match, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 _FILE_NAME = re.compile(r"""(?<![^\s"'\[,=])[\w./@+-]*(?:\.ya?ml|\.env)(?![^\s"'\],}])""")
 _VARIABLE = re.compile(r"\$\$|\$\{([A-Za-z_]\w*)(?::?-([^${}]*)\}|\})?|\$([A-Za-z_]\w*)")

@@ -20,20 +20,17 @@ from ansible.module_utils.common.text.converters import to_bytes
 
 from .._errors import name_list
 from .._host import procfs
-from .._host.command import run_command
+from .._host.command import (
+    Result,  # noqa: F401
+    run_command,
+)
 from .._host.store import native
 from .._runtime import view
+from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import SECRET_NAME, labels
+from .._typing import Any, Dict, List, Optional, Sequence, Set  # noqa: F401
 from . import compose_files, start_variables
 from .definition import unsafe
-
-try:
-    from typing import Any, Dict, List, Optional, Sequence, Set  # noqa: F401 (read by type comments)
-
-    from .._host.command import Result  # noqa: F401 (read by type comments)
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LABEL = "com.docker.compose."
 """Begins the labels that Compose gives a container."""

@@ -12,14 +12,9 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from .._runtime import description
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 from .comparison import IMAGE
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .compose_project import Project  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .compose_project import Project  # noqa: F401
 
 PREFIXES_BY_KEY = {
     "command": (description.COMMAND,),

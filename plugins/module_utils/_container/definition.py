@@ -20,14 +20,9 @@ from ansible.module_utils.common.text.converters import to_bytes
 
 from .._errors import FleetError
 from .._host import files
+from .._runtime.container import Container  # noqa: F401
+from .._typing import Any, Dict, List  # noqa: F401
 from . import comparison
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def unsafe(problem, remedy):

@@ -10,16 +10,13 @@ __metaclass__ = type
 
 from .._host import procfs
 from .._runtime.engine import labels
+from .._typing import Any  # noqa: F401
 from . import compose, plain, unit
 from .compose_project import CONFIG_HASH, PODMAN_COMPOSE_LABEL
-from .definition import unsafe
-
-try:
-    from typing import Any  # noqa: F401 (read by type comments)
-
-    from .definition import Definition  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .definition import (
+    Definition,  # noqa: F401
+    unsafe,
+)
 
 
 def definition_of(container):

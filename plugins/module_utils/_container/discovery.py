@@ -29,12 +29,8 @@ from .._runtime import view
 from .._runtime.container import namespace, pids_named
 from .._runtime.engine import Engine, labels, name_of, pid_of, variables
 from .._runtime.launcher import MARK
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 from .products import PRODUCTS
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Orchestrator = collections.namedtuple("Orchestrator", ["label", "name", "how_to_update"])
 """label: one that marks its containers."""

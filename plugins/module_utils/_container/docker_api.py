@@ -13,20 +13,11 @@ import contextlib
 import json
 import socket
 
-try:
-    from http.client import HTTPConnection, HTTPException
-except ImportError:  # Python 2.7
-    from httplib import HTTPConnection, HTTPException  # type: ignore[import-not-found, no-redef]
-
 from .._errors import FleetError
 from .._host.store import native
-
-try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
-
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._runtime.engine import Engine  # noqa: F401
+from .._stdlib import HTTPConnection, HTTPException
+from .._typing import Any, Dict, Optional  # noqa: F401
 
 Response = collections.namedtuple("Response", ["status", "headers", "body"])
 TIMEOUT = 300

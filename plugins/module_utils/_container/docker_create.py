@@ -15,15 +15,15 @@ import collections
 import json
 
 from .._runtime import description
-from .._runtime.engine import ANONYMOUS, SHORT_ID_LENGTH, labels, networks_of
+from .._runtime.engine import (
+    ANONYMOUS,
+    SHORT_ID_LENGTH,
+    Engine,  # noqa: F401
+    labels,
+    networks_of,
+)
+from .._typing import Any, Dict  # noqa: F401
 from . import docker_api
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Request = collections.namedtuple("Request", ["name", "body", "networks", "version"])
 """What a client requests from the API for a new container.

@@ -28,16 +28,11 @@ from .._errors import FleetError, problem_of
 from .._host.command import TIMED_OUT
 from .._host.job import monotonic, wait_until
 from .._runtime import health, successor
+from .._runtime.container import Container  # noqa: F401
+from .._runtime.engine import Engine  # noqa: F401
 from .._runtime.launcher import MARK
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 from . import isolated, locations
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 START_SECONDS = 90
 POLL_SECONDS = 0.2

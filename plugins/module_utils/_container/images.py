@@ -25,8 +25,13 @@ from .._host.binding import Binding
 from .._host.store import make_dir, read_json, write_json
 from .._packages.staging import require_disk_space
 from .._runtime import view
-from .._runtime.engine import image_of
+from .._runtime.container import Container  # noqa: F401
+from .._runtime.engine import (
+    Engine,  # noqa: F401
+    image_of,
+)
 from .._runtime.launcher import ENDING, script
+from .._typing import Any, Dict, List  # noqa: F401
 from .._version_rules.influxdb import LAST_32_BIT_VERSION
 from . import entry_test, ownership, plain, revisions, start_variables
 from .definitions import definition_of
@@ -34,14 +39,6 @@ from .discovery import shared_state
 from .logins import pull
 from .products import run_in_image, version_of
 from .reference import parse
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ARCHIVE = ".tar"
 """Added to a record's path for the saved image."""

@@ -19,23 +19,23 @@ from .._host.store import make_dir
 from .._product_names import product_of
 from .._runtime import view
 from .._runtime.container import Container
-from .._runtime.engine import image_of, labels, name_of, pid_of
+from .._runtime.engine import (
+    Engine,  # noqa: F401
+    image_of,
+    labels,
+    name_of,
+    pid_of,
+)
 from .._runtime.launcher import ImageLauncher
+from .._typing import Any, Dict, List, Set  # noqa: F401
 from . import addresses, comparison, discovery, losses, mounts, revisions, start_variables, surroundings, unit
 from .compose_project import CONFIG_HASH
+from .definition import Definition  # noqa: F401
 from .definitions import definition_of
 from .images import ARCHIVE, provide, unsaved_bytes
 from .manager import defined_version
 from .products import PRODUCTS, package_name, version_of
 from .reference import parse
-
-try:
-    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
-
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-    from .definition import Definition  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def inspect(params, check_mode):

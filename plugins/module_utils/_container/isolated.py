@@ -28,28 +28,36 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 
 from .._errors import FleetError
 from .._host import files, links, procfs
-from .._host.command import run_command
+from .._host.command import (
+    Result,  # noqa: F401
+    run_command,
+)
 from .._host.error_output import error_line
 from .._host.paths import list_dir
 from .._host.store import make_dir
 from .._runtime import view
-from .._runtime.container import namespace, pids_named
-from .._runtime.engine import create_command, labels, name_of, networks_of, variables
+from .._runtime.container import (
+    Container,  # noqa: F401
+    namespace,
+    pids_named,
+)
+from .._runtime.engine import (
+    Engine,  # noqa: F401
+    create_command,
+    labels,
+    name_of,
+    networks_of,
+    variables,
+)
 from .._runtime.launcher import TEMPORARY, script, start_supervised
-from .._runtime.layout import is_below
+from .._runtime.layout import (
+    Layout,  # noqa: F401
+    is_below,
+)
+from .._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from .compose_project import CONFIG_HASH, Project
 from .definitions import definition_of
 from .plain import own_config, recorded_own_names
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-
-    from .._host.command import Result  # noqa: F401 (read by type comments)
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-    from .._runtime.layout import Layout  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MOST_LEVELS = 3
 MOST_ENTRIES = 2000

@@ -23,14 +23,9 @@ from .._errors import FleetError
 from .._host import procfs
 from .._runtime import view
 from .._runtime.container import DEFAULT_CONFIG
+from .._runtime.layout import Layout  # noqa: F401
 from .._runtime.successor import Start
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-
-    from .._runtime.layout import Layout  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, Dict, List  # noqa: F401
 
 PathSetting = collections.namedtuple("PathSetting", ["label", "section", "key", "variable"])
 """A setting of InfluxDB that names a path."""

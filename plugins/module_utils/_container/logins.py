@@ -16,15 +16,12 @@ __metaclass__ = type
 import os
 import pwd
 
-from .._host.command import PROXIES
-
-try:
-    from typing import Dict, List  # noqa: F401 (read by type comments)
-
-    from .._host.command import Result  # noqa: F401 (read by type comments)
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._host.command import (
+    PROXIES,
+    Result,  # noqa: F401
+)
+from .._runtime.engine import Engine  # noqa: F401
+from .._typing import Dict, List  # noqa: F401
 
 PODMAN_FILE = "containers/auth.json"
 ROOT_RUNTIME_DIR = "/run/user/0"

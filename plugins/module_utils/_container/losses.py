@@ -17,18 +17,13 @@ import re
 from .._host import procfs
 from .._host.store import make_dir
 from .._runtime import view
+from .._runtime.container import Container  # noqa: F401
 from .._runtime.description import SHORT_ID
 from .._runtime.engine import variables
 from .._runtime.launcher import script
 from .._runtime.layout import is_below
+from .._typing import Any, Dict, List, Set  # noqa: F401
 from .products import run_in_image
-
-try:
-    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
-
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 COOKIE = "/opt/couchdb/.erlang.cookie"
 

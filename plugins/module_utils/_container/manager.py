@@ -15,18 +15,13 @@ from .._host.store import read_json
 from .._packages.conffiles import NoConffiles
 from .._packages.lock import PackageLock
 from .._packages.package_manager import Fields, Installed
+from .._runtime.container import Container  # noqa: F401
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 from . import images, pinning, revisions
+from .definition import Definition  # noqa: F401
 from .definitions import definition_of
 from .products import version_of
 from .reference import parse
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-    from .definition import Definition  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def defined_version(definition):

@@ -20,15 +20,14 @@ import stat
 
 from .._host import procfs
 from .._runtime import view
-from .._runtime.engine import ANONYMOUS, SHORT_ID_LENGTH, pid_of
+from .._runtime.engine import (
+    ANONYMOUS,
+    SHORT_ID_LENGTH,
+    Engine,  # noqa: F401
+    pid_of,
+)
 from .._runtime.layout import is_below
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List  # noqa: F401
 
 VOLATILE = ("tmpfs", "ramfs")
 REMOTE = ("nfs", "nfs4", "cifs", "smb3", "ceph", "9p", "fuse.sshfs", "fuse.glusterfs", "fuse.s3fs", "fuse.rclone")

@@ -21,13 +21,8 @@ import stat
 
 from .._host import links
 from .._host.store import read_json, write_json
-
-try:
-    from typing import Iterator, List  # noqa: F401 (read by type comments)
-
-    from .._runtime.layout import Layout  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._runtime.layout import Layout  # noqa: F401
+from .._typing import Iterator, List  # noqa: F401
 
 FIRST_LOGIN_UID = 1000
 """From this uid on, a user is a person and not a service."""

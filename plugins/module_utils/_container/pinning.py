@@ -21,17 +21,12 @@ __metaclass__ = type
 import posixpath
 
 from .._errors import FleetError
+from .._runtime.engine import Engine  # noqa: F401
+from .._typing import Any, Dict, List  # noqa: F401
 from . import logins
+from .definition import Definition  # noqa: F401
 from .products import PRODUCTS
 from .reference import Reference, parse
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-    from .definition import Definition  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def for_upgrade(engine, record):

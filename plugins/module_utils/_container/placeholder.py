@@ -17,12 +17,8 @@ from .._host.job import wait_until
 from .._runtime.container import Container
 from .._runtime.engine import labels
 from .._runtime.launcher import MARK
+from .._typing import Any, Dict, List  # noqa: F401
 from .plain import REMOVAL_SECONDS, SUCCESSOR
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LABEL = "dbfleet.restore"
 ENTRY_POINT = "/a-restore-is-unfinished"

@@ -18,17 +18,12 @@ __metaclass__ = type
 from .._errors import FleetError, name_list
 from .._host.job import wait_until
 from .._runtime import description
+from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import has_run_command, image_of, labels, variables
+from .._typing import Any, Dict, List, Sequence  # noqa: F401
 from . import docker_create, podman_create, probe_container
 from .comparison import Forecast
 from .definition import Definition, unsafe
-
-try:
-    from typing import Any, Dict, List, Sequence  # noqa: F401 (read by type comments)
-
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SUCCESSOR = "-dbfleet-next"
 """Added to a container's name for its successor."""

@@ -14,16 +14,16 @@ __metaclass__ = type
 import os
 import re
 
-from .._runtime.engine import ANONYMOUS, SHORT_ID_LENGTH, networks_of, variables
+from .._runtime.engine import (
+    ANONYMOUS,
+    SHORT_ID_LENGTH,
+    Engine,  # noqa: F401
+    networks_of,
+    variables,
+)
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 from . import run_options
 from .run_options import Option
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 VARIABLE_OPTIONS = ("env", "env-file", "env-host", "env-merge")
 DEFAULT_NETWORK = "podman"

@@ -23,18 +23,13 @@ import os
 
 from .._host.store import native
 from .._runtime import description, view
+from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import name_of, networks_of, pid_of
 from .._runtime.launcher import MARK
+from .._typing import Any, Callable, Dict, List  # noqa: F401
 from . import docker_api, run_options
+from .docker_create import Request  # noqa: F401
 from .run_options import Option
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-    from .docker_create import Request  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ENDING = "-dbfleet-probe"
 WITH_DATA = ("bind", "volume")

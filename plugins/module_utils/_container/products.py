@@ -12,18 +12,15 @@ import collections
 import re
 
 from .._errors import FleetError
+from .._host.command import Result  # noqa: F401
 from .._release import number
-from .._runtime.engine import variables
+from .._runtime.engine import (
+    Engine,  # noqa: F401
+    variables,
+)
 from .._runtime.launcher import TEMPORARY
+from .._typing import Any, Dict  # noqa: F401
 from .._version_rules.influxdb import V2_PREFIX
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-
-    from .._host.command import Result  # noqa: F401 (read by type comments)
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Product = collections.namedtuple("Product", ["name", "port", "configuration", "version_variable", "version_command"])
 """port: the usual one of its API. configuration: its directories."""

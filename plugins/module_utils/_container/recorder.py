@@ -24,31 +24,18 @@ import shutil
 import tempfile
 import threading
 
-try:
-    from http.server import BaseHTTPRequestHandler
-    from socketserver import ThreadingMixIn, UnixStreamServer
-    from urllib.parse import parse_qs, unquote
-except ImportError:  # Python 2.7
-    from urllib import unquote  # type: ignore[attr-defined, no-redef]
-
-    from BaseHTTPServer import BaseHTTPRequestHandler  # type: ignore[import-not-found, no-redef]
-    from SocketServer import ThreadingMixIn, UnixStreamServer  # type: ignore[import-not-found, no-redef]
-    from urlparse import parse_qs  # type: ignore[import-not-found, no-redef]
-
 from .._errors import FleetError
 from .._runtime import description
-from .._runtime.engine import SHORT_ID_LENGTH
+from .._runtime.engine import (
+    SHORT_ID_LENGTH,
+    Engine,  # noqa: F401
+)
+from .._stdlib import BaseHTTPRequestHandler, ThreadingMixIn, UnixStreamServer, parse_qs, unquote
+from .._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from . import docker_api
 from .docker_api import Response
 from .docker_create import Request
 from .plain import SUCCESSOR
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 NEW_ID = "0123456789ab" * 5 + "cdef"
 """The id that the client gets for the container that it creates."""

@@ -24,15 +24,11 @@ from .._runtime.container import Container, namespace, pids_named
 from .._runtime.engine import image_of, labels, name_of, pid_of
 from .._runtime.launcher import MARK
 from .._runtime.layout import Layout, is_below
+from .._typing import Any, Dict, List  # noqa: F401
 from . import compose, logins, mounts, pinning, plain, start_variables, surroundings, unit
 from .backup import DESCRIPTION, has_network
 from .compose_project import LABEL
 from .definitions import definition_of
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ESSENTIAL = (
     description.NAME,

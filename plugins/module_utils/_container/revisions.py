@@ -21,17 +21,12 @@ import json
 import re
 
 from .._errors import FleetError
+from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import image_of
+from .._typing import Any, Dict  # noqa: F401
 from . import logins
 from .definitions import definition_of
 from .reference import NOT_PULLED, parse
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SETTINGS = ("Cmd", "Entrypoint", "Env", "ExposedPorts", "Labels", "StopSignal", "User", "Volumes", "WorkingDir")
 """Those that every engine and store shows alike. Podman drops the health check of an image in the OCI format."""

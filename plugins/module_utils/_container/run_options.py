@@ -12,12 +12,8 @@ import collections
 import re
 
 from .._runtime.engine import ENGINE_VARIABLE
+from .._typing import Dict, List, Set, Tuple  # noqa: F401
 from .definition import unsafe
-
-try:
-    from typing import Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Option = collections.namedtuple("Option", ["name", "value", "is_joined"])
 """name is the long one. value is None for a switch without one. is_joined: it is written as --name=value."""

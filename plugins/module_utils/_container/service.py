@@ -18,22 +18,20 @@ import signal
 
 from .._errors import FleetError
 from .._host import procfs
+from .._host.clean_stop import CleanStop  # noqa: F401
 from .._host.error_output import excerpt
-from .._host.job import finish, launch
+from .._host.job import (
+    Log,  # noqa: F401
+    finish,
+    launch,
+)
 from .._host.procfs import send_signal
 from .._host.service import EXPECTED_EXIT, STOP_LIMIT, TAIL, State, Systemd, Sysv
+from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import pid_of
 from .._runtime.launcher import KILLED
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .._host.clean_stop import CleanStop  # noqa: F401 (read by type comments)
-    from .._host.job import Log  # noqa: F401 (read by type comments)
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-    from .manager import ImageManager  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
+from .manager import ImageManager  # noqa: F401
 
 SIGNAL_SECONDS = 3
 """How long a stop may take before a server behind a shell gets the signal directly."""

@@ -16,11 +16,7 @@ import os
 from .._host import files
 from .._host.binding import Binding
 from .._host.store import make_dir, read_json, write_json
-
-try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, Optional  # noqa: F401
 
 
 def run_file(view_root):

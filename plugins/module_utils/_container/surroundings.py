@@ -12,14 +12,9 @@ import re
 
 from .._host.command import run_command
 from .._runtime import health, published
+from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import image_of, labels, name_of, networks_of, pid_of, variables
-
-try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
-
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List, Tuple  # noqa: F401
 
 UPDATERS = (("watchtower", "Watchtower"), ("ouroboros", "Ouroboros"))
 """A word in an updater's image, and its name."""

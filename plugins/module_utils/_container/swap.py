@@ -13,17 +13,12 @@ import os
 
 from .._errors import FleetError
 from .._host.store import read_json
+from .._runtime.container import Container  # noqa: F401
+from .._runtime.layout import Layout  # noqa: F401
+from .._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from .manager import ImageManager
 from .ownership import Ownership
 from .service import EngineService, Processes, UnitService
-
-try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
-
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-    from .._runtime.layout import Layout  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def adapted(container, parameters):

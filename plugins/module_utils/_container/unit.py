@@ -26,19 +26,19 @@ from .._host.binding import Binding
 from .._host.command import run_command
 from .._host.files import digest_of
 from .._host.store import make_dir, read_json, write_json
+from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import image_of, labels, name_of, pid_of
+from .._typing import Any, Dict, List, Pattern, Set  # noqa: F401
 from . import probe_container, run_options, unit_command
 from .comparison import Forecast
 from .definition import Definition, require_writable, unsafe
-from .reference import DIGEST, REPOSITORY, TAG, parse
-
-try:
-    from typing import Any, Dict, List, Pattern, Set  # noqa: F401 (read by type comments)
-
-    from .._runtime.container import Container  # noqa: F401 (read by type comments)
-    from .reference import Reference  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .reference import (
+    DIGEST,
+    REPOSITORY,
+    TAG,
+    Reference,  # noqa: F401
+    parse,
+)
 
 CREATES = re.compile(r"(?m)^\s*Image\s*=|\b(docker|podman)\b.* (run|create)\b")
 """In the text of a unit that creates its container, and does not only start it."""

@@ -17,14 +17,9 @@ import tempfile
 from .._host import restart, unit_environment, unit_files
 from .._host.command import run_command
 from .._runtime import view
+from .._runtime.engine import Engine  # noqa: F401
+from .._typing import Dict, List  # noqa: F401
 from .definition import unsafe
-
-try:
-    from typing import Dict, List  # noqa: F401 (read by type comments)
-
-    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Invocation = collections.namedtuple("Invocation", ["words", "environ", "directory"])
 GENERATOR = "/lib/systemd/system-generators/podman-system-generator"

@@ -17,12 +17,8 @@ from .._host import procfs, restart
 from .._http.ready import Probe
 from .._service import listeners
 from .._service.observer import Observer
+from .._typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401
 from . import unloaded
-
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 REPLACING_OPTIONS = ("-sf", "-st")
 """After these options, a process that a reload has started names the process ids of its predecessors."""

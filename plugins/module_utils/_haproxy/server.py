@@ -20,7 +20,9 @@ import collections
 import re
 
 from .._errors import FleetError
+from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .statistics import (
+    Row,  # noqa: F401
     describe,
     is_up,
     match,
@@ -31,13 +33,6 @@ from .statistics import (
     server_summary,
     servers,
 )
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .statistics import Row  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 STATES = ("ready", "drain", "maint")
 STATE_BY_STATUS = (("MAINT", "maint"), ("DRAIN", "drain"), ("UP", "ready"), ("no check", "ready"))

@@ -28,13 +28,9 @@ from .._errors import FleetError
 from .._http import session as http_session
 from .._http.addresses import resolve
 from .._http.connection import LOGIN
+from .._typing import Any, Callable, Dict, Iterable, List, Optional, Set  # noqa: F401
 
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional, Set  # noqa: F401 (read by type comments)
-
-    Row = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Row = Dict[str, Any]
 
 FIRST_COLUMNS = "# pxname,svname,"
 # The values of the column type.

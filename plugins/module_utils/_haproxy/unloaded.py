@@ -17,10 +17,7 @@ __metaclass__ = type
 import collections
 import re
 
-try:
-    from typing import Iterable, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Iterable, Iterator, List, Set, Tuple  # noqa: F401
 
 PROXIES = ("frontend", "backend", "listen")
 SECTIONS = PROXIES + ("global", "defaults", "peers", "resolvers", "ring", "log-forward", "userlist", "mailers")

@@ -15,11 +15,7 @@ import re
 from .._host import execution, procfs, restart, unit_environment, unit_files
 from .._host.command import run_command
 from .._host.error_output import failure_text
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 
 Start = collections.namedtuple("Start", ["arguments", "environment", "directory"])
 """How a service starts HAProxy. The arguments do not include the program."""

@@ -13,13 +13,9 @@ import grp
 import os
 import pwd
 
+from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from . import procfs, unit_environment, unit_files
 from .command import run_command
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 class Account(collections.namedtuple("Account", ["uid", "gid", "groups"])):

@@ -11,12 +11,8 @@ __metaclass__ = type
 import os
 import stat
 
+from .._typing import Callable, Dict, List, Set, Tuple  # noqa: F401
 from . import procfs
-
-try:
-    from typing import Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SAMPLE_PAUSE = 5.0
 """Seconds before the first sample and between samples. Sampling must not slow down a start."""

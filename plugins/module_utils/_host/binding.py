@@ -14,12 +14,8 @@ __metaclass__ = type
 import os
 
 from .._product_names import concerns, product_of
+from .._typing import Any, Dict, List  # noqa: F401
 from .store import read_json
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 class Binding(object):

@@ -26,15 +26,11 @@ import os
 from .. import _product_names
 from .._errors import FleetError
 from .._node_state import APPLIED, BEGUN, UNDONE
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 from . import latest
 from .files import remove_file
 from .paths import list_dir, os_path, path_text, status
 from .store import make_dir, read_json, write_json
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 NAME = "change.json"
 FORMAT = 1

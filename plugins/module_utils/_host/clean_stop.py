@@ -19,14 +19,10 @@ __metaclass__ = type
 
 import signal
 
+from .._typing import Callable, Set  # noqa: F401
 from . import procfs
 from .job import monotonic, wait_until
 from .procfs import send_signal
-
-try:
-    from typing import Callable, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 GRACE = 2.5
 """Seconds after the port has closed. InfluxDB 2 gives the requests under way 2 seconds."""

@@ -16,14 +16,10 @@ import subprocess
 import threading
 import time
 
+from .._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from . import procfs
 from .activity import SAMPLE_PAUSE, io_mebibytes, process_tree
 from .progress import Deadline
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Result = collections.namedtuple("Result", ["rc", "out", "err"])
 """rc: exit code, 127 if the binary does not exist; out, err: text."""

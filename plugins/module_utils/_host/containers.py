@@ -10,13 +10,8 @@ __metaclass__ = type
 
 import re
 
+from .._typing import Any, Callable, List  # noqa: F401
 from . import procfs
-
-try:
-    from typing import Any, Callable, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
 
 CONTAINER_CGROUP = r"(docker|libpod)[-/](?:payload-)?([0-9a-f]{64})"
 """The groups are the engine and the container's id."""

@@ -19,13 +19,9 @@ import shutil
 import stat
 
 from .._errors import FleetError
+from .._typing import Any, Dict, List  # noqa: F401
 from .files import digest_of, remove_file
 from .store import read_json, replace
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MANIFEST = "copies.json"
 """Its presence marks a complete backup."""

@@ -17,13 +17,9 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from .._typing import Dict, Iterator, List, Tuple  # noqa: F401
 from .paths import matches, os_path
 from .procfs import read_text, unescaped
-
-try:
-    from typing import Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ROOT = "/"
 FSTAB = "etc/fstab"

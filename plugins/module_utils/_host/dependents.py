@@ -14,15 +14,10 @@ __metaclass__ = type
 
 import os
 
+from .._typing import Callable, List, Set  # noqa: F401
 from . import files, links, procfs
+from .command import Result  # noqa: F401
 from .unit_files import words
-
-try:
-    from typing import Callable, List, Set  # noqa: F401 (read by type comments)
-
-    from .command import Result  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 STOPPED_WITH_IT = "RequiredBy,RequisiteOf,BoundBy,ConsistsOf"
 """The properties of a unit that name those to which a stop propagates."""

@@ -14,13 +14,9 @@ __metaclass__ = type
 
 import os
 
+from .._typing import List  # noqa: F401
 from . import files, links
 from .paths import list_dir
-
-try:
-    from typing import List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 CHUNK_BYTES = 1 << 20
 

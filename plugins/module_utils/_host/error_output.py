@@ -11,14 +11,9 @@ __metaclass__ = type
 import re
 
 from .._errors import FleetError
+from .._typing import List  # noqa: F401
+from .command import Result  # noqa: F401
 from .urls import mask_urls
-
-try:
-    from typing import List  # noqa: F401 (read by type comments)
-
-    from .command import Result  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MAX_LENGTH = 500
 """Maximum length of a quote. Erlang prints whole process states."""

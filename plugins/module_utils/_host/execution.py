@@ -14,13 +14,9 @@ import stat
 import tempfile
 
 from .._errors import FleetError
+from .._typing import Iterator, List  # noqa: F401
 from . import files, links
 from .paths import free_space, list_dir
-
-try:
-    from typing import Iterator, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 NOEXEC = 8  # ST_NOEXEC of statvfs(3)
 TEMPORARY = "/tmp"

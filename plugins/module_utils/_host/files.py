@@ -25,12 +25,8 @@ import shutil
 import stat
 
 from .._errors import FleetError
+from .._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from . import links
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 NEW = ".dbfleet-new"
 """Suffix of the temporary file in an atomic replacement."""

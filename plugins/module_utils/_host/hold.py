@@ -19,13 +19,9 @@ import os
 import signal
 import subprocess
 
+from .._typing import Any, Callable, List, Optional  # noqa: F401
 from . import files, links, procfs
 from .command import PATH
-
-try:
-    from typing import Any, Callable, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PREFIX = "dbfleet-held"
 

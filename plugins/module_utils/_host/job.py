@@ -23,14 +23,10 @@ import sys
 import time
 import traceback
 
+from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .command import PATH
 from .files import close_on_exec
 from .store import native, read_json
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PAUSE = 0.05
 PROBE_SECONDS = 0.25

@@ -16,11 +16,7 @@ import re
 
 from .._errors import FleetError
 from .._product_names import HAPROXY, concerns
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List  # noqa: F401
 
 NAME = "journal.jsonl"
 STATES = ["started", "ok", "failed", "skipped", "note"]

@@ -15,13 +15,9 @@ __metaclass__ = type
 import os
 
 from .._product_names import product_of
+from .._typing import Any, Callable, Dict, Mapping  # noqa: F401
 from .files import remove_file
 from .store import read_json, write_json
-
-try:
-    from typing import Any, Callable, Dict, Mapping  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 class Latest(object):

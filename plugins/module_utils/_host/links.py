@@ -20,11 +20,7 @@ import os
 import stat
 
 from .._errors import FleetError
-
-try:
-    from typing import Any, Iterator, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Iterator, List, Set  # noqa: F401
 
 MAX_LINKS = 40
 DESCRIPTORS = "/proc/self/fd"

@@ -26,16 +26,12 @@ import stat
 import time
 
 from .._errors import FleetError
+from .._typing import Any, Dict, Optional  # noqa: F401
 from . import links
 from .job import try_flock, wait_until
 from .journal import NAME as JOURNAL
 from .journal import last_of_change
 from .store import write_json
-
-try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 NAME = "lock"
 FORMER_CACHE = "bytecode"

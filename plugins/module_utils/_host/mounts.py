@@ -11,13 +11,9 @@ __metaclass__ = type
 import collections
 import os
 
+from .._typing import Dict  # noqa: F401
 from . import procfs
 from .paths import free_space, os_path
-
-try:
-    from typing import Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 WITHOUT_LINKS = ("vfat", "exfat", "vboxsf")
 """The types of file systems that have no hard links."""

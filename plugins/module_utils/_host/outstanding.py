@@ -12,13 +12,9 @@ import errno
 import os
 
 from .._product_names import concerns
+from .._typing import List  # noqa: F401
 from . import change_record, journal
 from .store import read_json
-
-try:
-    from typing import List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 HOOKS = "hooks"
 DRAIN = "drain"

@@ -18,12 +18,8 @@ import shutil
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from .._errors import FleetError
+from .._typing import Dict, Iterator, List, Optional  # noqa: F401
 from . import links
-
-try:
-    from typing import Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def os_path(text):

@@ -18,12 +18,8 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
+from .._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from .paths import os_path
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MASK = "***"
 SECRET_FLAG = re.compile(r"password|passwd|passphrase|secret|token|cookie|(^|[-_.])pass$", re.IGNORECASE)

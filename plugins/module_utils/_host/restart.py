@@ -20,12 +20,8 @@ import os
 import re
 
 from .._evidence import Remark, sentences_of, subjects_of
+from .._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 from . import procfs, unit_environment, unit_files
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 VARIABLE = re.compile(r"\$(\$)|\$\{(\w+)\}")
 """In a unit's command: $$, which stands for a dollar sign, or ${NAME}."""

@@ -60,6 +60,7 @@ import os
 
 from .._errors import FleetError
 from .._product_names import COUCHDB, INFLUXDB, concerns
+from .._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from . import change_record, journal, latest, lock
 from .binding import Binding
 from .copies import CLEANED
@@ -67,11 +68,6 @@ from .job import Lock, wait_until
 from .paths import free_space
 from .store import read_json
 from .undo_points import Points, is_undo
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ALWAYS_COMPARED = ("influxdb-", "influxdb_metastore-")
 """The ids of the changes that a playbook never makes without a comparison of the node's own data."""

@@ -11,10 +11,7 @@ __metaclass__ = type
 import contextlib
 import shutil
 
-try:
-    from typing import Callable, Dict, Iterator, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Callable, Dict, Iterator, List  # noqa: F401
 
 _OPEN_BLOCKS = []  # type: List[object]
 _IS_FILLED = {}  # type: Dict[str, bool]

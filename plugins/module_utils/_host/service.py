@@ -25,19 +25,16 @@ import signal
 from ansible.module_utils.common.text.converters import to_native
 
 from .._errors import FleetError
+from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from . import activity, links, procfs, service_info, unit_files, unit_start
-from .command import run_command
+from .clean_stop import CleanStop  # noqa: F401
+from .command import (
+    Result,  # noqa: F401
+    run_command,
+)
 from .dependents import Dependents
 from .error_output import excerpt
 from .hold import ScriptHold, UnitHold
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .clean_stop import CleanStop  # noqa: F401 (read by type comments)
-    from .command import Result  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 State = collections.namedtuple("State", ["running", "failed", "restarting", "pid", "starting"])
 """A service's state according to its manager.

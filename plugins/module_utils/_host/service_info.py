@@ -18,13 +18,9 @@ import os
 import pwd
 import re
 
+from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from . import procfs, restart, unit_environment, unit_files, unit_start
 from .unit_files import properties
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 UNIT_PROPERTIES = ",".join(
     (

@@ -25,15 +25,11 @@ from ansible.module_utils.common.text.converters import to_native
 
 from .._errors import name_list
 from .._evidence import Remark
+from .._typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from . import procfs
 from .account import account_for
 from .command import run_command
 from .paths import free_space
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 OVERRIDES_MODES = 0b110
 """CAP_DAC_OVERRIDE and CAP_DAC_READ_SEARCH."""

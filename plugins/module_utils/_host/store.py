@@ -13,13 +13,9 @@ import json
 
 from ansible.module_utils.common.text.converters import to_native
 
+from .._typing import Any, Dict  # noqa: F401
 from . import links
 from .files import replacing
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def make_dir(path):

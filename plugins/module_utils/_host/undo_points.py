@@ -27,16 +27,12 @@ __metaclass__ = type
 import os
 import re
 
+from .._typing import Any, Dict, List, Mapping, Optional, Tuple  # noqa: F401
 from . import latest
 from .paths import os_path
 from .store import read_json, write_json
 
-try:
-    from typing import Any, Dict, List, Mapping, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    Point = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Point = Dict[str, Any]
 
 UNDO = "undo"
 _NAME = re.compile(r"undo(?:-[1-9]\d*)?\Z")

@@ -12,12 +12,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
+from .._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from . import procfs, unit_files
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PROPERTIES = (
     "Id,FragmentPath,DropInPaths,SourcePath,NeedDaemonReload,"

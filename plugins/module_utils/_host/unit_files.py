@@ -25,12 +25,8 @@ import socket
 from ansible.module_utils.common.text.converters import to_native
 
 from .._limits import CONFIGURATION
+from .._typing import Dict, List, Match  # noqa: F401
 from . import procfs
-
-try:
-    from typing import Dict, List, Match  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DIRECTORIES = [parent + "/systemd/system" for parent in ("/etc", "/run", "/usr/local/lib", "/lib", "/usr/lib")]
 """In order of precedence."""

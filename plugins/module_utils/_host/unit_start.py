@@ -20,14 +20,10 @@ import os
 import re
 import stat
 
+from .._typing import Any, Callable, Dict, Iterator, List  # noqa: F401
 from . import unit_files
 from .account import account_for, has_access
 from .restart import start_command
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PROPERTIES = "ExecStartPre,ExecStartPost,WorkingDirectory,Requires,BindsTo,RootDirectory,RootImage"
 UNUSABLE = {"masked": "is masked", "error": "is invalid", "bad-setting": "is invalid", "not-found": "does not exist"}

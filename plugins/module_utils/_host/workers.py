@@ -15,12 +15,8 @@ import time
 import traceback
 
 from .._errors import FleetError, error_in
+from .._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from . import procfs
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MOST = 8
 """The largest number of workers that idle_cores() suggests."""

@@ -15,11 +15,7 @@ import socket
 from ansible.module_utils.common.validation import check_type_dict, check_type_int, check_type_str
 
 from .._errors import FleetError
-
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 
 HOST_AND_PORT = re.compile(r"(?:\[(.+)\]|([^:]+))(?::(\d+))?$")
 PLAIN_ADDRESS = re.compile(r"[\w.:%\[\]-]+$", re.UNICODE)

@@ -18,25 +18,13 @@ import contextlib
 import socket
 import ssl
 
-try:
-    from http.client import HTTPConnection, HTTPException, HTTPSConnection
-    from urllib.parse import urlencode, urlsplit
-except ImportError:  # Python 2.7
-    from urllib import urlencode  # type: ignore[attr-defined, no-redef]
-
-    from httplib import HTTPConnection, HTTPException, HTTPSConnection  # type: ignore[import-not-found, no-redef]
-    from urlparse import urlsplit  # type: ignore[import-not-found, no-redef]
-
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from .._errors import FleetError
 from .._runtime.current import runtime
+from .._stdlib import HTTPConnection, HTTPException, HTTPSConnection, urlencode, urlsplit
+from .._typing import Any, Dict, Iterator, Optional  # noqa: F401
 from . import connection, routing
-
-try:
-    from typing import Any, Dict, Iterator, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Reply = collections.namedtuple("Reply", ["code", "text", "headers"])
 """The result of HttpClient.send(). headers is the response of http.client, which has getheader()."""

@@ -17,11 +17,7 @@ import ssl
 from ansible.module_utils.common.text.converters import to_native
 
 from .._errors import FleetError
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 
 USER_AGENT = "dbfleet"
 """Tells the collection's requests from those of clients, in a server's log and counters."""

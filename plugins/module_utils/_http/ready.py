@@ -19,26 +19,16 @@ import re
 import socket
 import ssl
 
-try:
-    from http.client import HTTPConnection, HTTPException
-    from urllib.parse import urlsplit
-except ImportError:  # Python 2.7
-    from httplib import HTTPConnection, HTTPException  # type: ignore[import-not-found, no-redef]
-    from urlparse import urlsplit  # type: ignore[import-not-found, no-redef]
-
 from ansible.module_utils.common.text.converters import to_native
 
 from .._errors import FleetError
 from .._host import procfs
 from .._release import number
 from .._runtime.current import runtime
+from .._stdlib import HTTPConnection, HTTPException, urlsplit
+from .._typing import Any, Callable, List, Optional, Tuple  # noqa: F401
 from . import routing
 from .connection import USER_AGENT, tls_context
-
-try:
-    from typing import Any, Callable, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ProbeResult = collections.namedtuple("ProbeResult", ["status", "version", "error"])
 """status: HTTP status, 0 without a response; version: the reported version number; error: why there is no response."""

@@ -18,11 +18,6 @@ import struct
 import threading
 import time
 
-try:
-    from typing import List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
 MARKER = b"dbfleet-relay "
 """Precedes the status line: 0, or an errno and its text. Login scripts may print before it."""
 CHUNK = 65536
@@ -106,7 +101,7 @@ def _listener(host, port):
 
 
 def _addresses_of(host, port):
-    # type: (str, int) -> List[object]
+    # type: (str, int) -> list[object]
     """Return the addresses that a name resolves to; none if it is unknown."""
     try:
         results = socket.getaddrinfo(host, port)
@@ -116,7 +111,7 @@ def _addresses_of(host, port):
 
 
 def listeners(port):
-    # type: (int) -> List[str]
+    # type: (int) -> list[str]
     """Return the sorted local addresses that listen on a port, which can include WILDCARD."""
     addresses = set()
     for path, family in (("/proc/net/tcp", socket.AF_INET), ("/proc/net/tcp6", socket.AF_INET6)):

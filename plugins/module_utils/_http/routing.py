@@ -31,12 +31,8 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from .._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional  # noqa: F401
 from .relay import CHUNK, HEADER, MARKER
-
-try:
-    from typing import Any, Callable, Dict, Iterable, Iterator, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ENVIRONMENT = "DBFLEET_ROUTES"
 """Names the file of SavedRoutes."""

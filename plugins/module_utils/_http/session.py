@@ -19,6 +19,7 @@ import warnings
 from ansible.module_utils.basic import missing_required_lib
 
 from .._errors import FleetError
+from .._typing import Any, Dict, Iterator  # noqa: F401
 from . import connection, routing
 from .connection import USER_AGENT
 
@@ -34,10 +35,6 @@ try:
 except ImportError:
     IMPORT_ERROR = traceback.format_exc()
 
-try:
-    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 _WARNING_FILTERS_LOCK = threading.Lock()
 

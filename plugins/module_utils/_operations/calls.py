@@ -21,11 +21,7 @@ from ansible.module_utils.common.arg_spec import ModuleArgumentSpecValidator
 from .._errors import FleetError, execute_operation, without_aliases, without_secrets
 from .._host import scratch
 from .._host.store import native
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List  # noqa: F401
 
 # As a list with no_log, each of its words would count as a secret.
 ARGUMENTS = {"calls": {"type": "str", "required": True, "no_log": True}}

@@ -15,11 +15,7 @@ from .._couchdb.node.baseline import Baseline
 from .._couchdb.node.copies import ON_NODE_ARGUMENTS
 from .._couchdb.node.stalled_logins import PatientClient
 from .._host.job import monotonic
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = dict(
     ON_NODE_ARGUMENTS,

@@ -10,11 +10,7 @@ __metaclass__ = type
 
 from .._couchdb.config.own_settings import OwnSettings
 from .._errors import FleetError
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["prepared", "settled"], "required": True},

@@ -18,12 +18,8 @@ from .._couchdb.config import config_checks, erlang, package_scripts
 from .._couchdb.config.config import dangling_ini_links, ini_files
 from .._host.command import run_command
 from .._runtime.current import runtime
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 from .._version_rules.couchdb import LAST_KEY_WINS
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ARGUMENTS = {
     "etc_dir": {"type": "path", "default": "/opt/couchdb/etc"},

@@ -16,11 +16,7 @@ from .._couchdb.backup.sequences import sequences
 from .._couchdb.node.copies import ARGUMENTS, record
 from .._couchdb.node.stalled_logins import PatientClient
 from .._host.job import monotonic
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 SPEC = {"argument_spec": dict(ARGUMENTS, database_dir={"type": "path"})}  # type: Dict[str, Any]
 READ_SECONDS = 600

@@ -9,11 +9,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from .._influxdb.conversion import inspection, read_back
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 REQUIRED_PATH = {"type": "path", "required": True}
 REQUIRED_TEXT = {"type": "str", "required": True}

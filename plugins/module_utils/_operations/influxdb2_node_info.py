@@ -18,11 +18,7 @@ from .._influxdb.conversion import inspection
 from .._packages import installed
 from .._product_names import INFLUXDB
 from .._runtime.current import runtime
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 PACKAGE = "influxdb2"
 ARGUMENTS = {

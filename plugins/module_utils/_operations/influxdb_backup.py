@@ -12,11 +12,7 @@ import time
 
 from .._influxdb.storage.backup import KINDS, backup
 from .._runtime.current import runtime
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "kind": {"type": "str", "choices": list(KINDS), "required": True},

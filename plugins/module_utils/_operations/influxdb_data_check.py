@@ -11,11 +11,7 @@ __metaclass__ = type
 from .._influxdb.verify import job
 from .._influxdb.verify.check import Check
 from .._influxdb.verify.file_check import FileCheck
-
-try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, Optional  # noqa: F401
 
 ARGUMENTS = dict(
     job.ARGUMENTS,

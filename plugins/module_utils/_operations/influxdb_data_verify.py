@@ -10,11 +10,7 @@ __metaclass__ = type
 
 from .._influxdb.verify import job
 from .._influxdb.verify.verify import Verification
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 SPEC = {"argument_spec": job.ARGUMENTS}  # type: Dict[str, Any]
 

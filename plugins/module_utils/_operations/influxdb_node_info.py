@@ -15,11 +15,7 @@ from .._errors import FleetError
 from .._influxdb.formats.shards import DIRECTORY_OPTIONS, survey
 from .._influxdb.server.reverted import reverted_settings
 from .._product_names import INFLUXDB
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,

@@ -9,11 +9,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from .._influxdb.trial.control import ARGUMENTS, trial
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 SPEC = {"argument_spec": ARGUMENTS, "required_if": [("state", "completed", ["run_id"])]}  # type: Dict[str, Any]
 

@@ -14,11 +14,7 @@ from .._errors import FleetError, problem_of
 from .._host.binding import Binding
 from .._host.paths import os_path
 from .._product_names import COUCHDB
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 
 def execute(params, check_mode):

@@ -11,11 +11,7 @@ __metaclass__ = type
 import os
 
 from .._host import copies
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 
 ARGUMENTS = {
     "paths": {"type": "list", "elements": "path", "required": True},

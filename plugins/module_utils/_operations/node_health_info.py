@@ -12,12 +12,8 @@ from .. import _product_names
 from .._http.ready import Probe
 from .._service.baseline import check_clients
 from .._swap import health
+from .._typing import Any, Dict  # noqa: F401
 from .products.selection import observer_of
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 CLIENTS = {
     "backup_dir": {"type": "path", "required": True},

@@ -12,11 +12,7 @@ import os
 
 from .. import _node_info as node
 from .. import _product_names
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 PRODUCT = {
     "package": {"type": "str", "required": True},

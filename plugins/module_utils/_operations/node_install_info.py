@@ -10,11 +10,7 @@ __metaclass__ = type
 
 from .._host.command import run_command
 from .._packages import installable
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "name": {"type": "str", "required": True},

@@ -13,11 +13,7 @@ import time
 
 from .._host import journal, lock
 from .._packages.lock import of_host
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 SPEC = {"argument_spec": journal.ARGUMENTS}  # type: Dict[str, Any]
 

@@ -13,11 +13,7 @@ import time
 from .._errors import FleetError
 from .._host import lock as locks
 from .._host import outstanding
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 SPEC = {"argument_spec": locks.ARGUMENTS}  # type: Dict[str, Any]
 

@@ -17,11 +17,7 @@ from ansible.module_utils.common.validation import check_type_path
 
 from .._host.lock import private_dir
 from .._host.store import replace
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "path": {"type": "path", "required": True},

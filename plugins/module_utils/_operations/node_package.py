@@ -10,11 +10,7 @@ __metaclass__ = type
 
 from .._packages import service_files, staging
 from .._runtime.current import runtime
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 SOURCES = ["file", "cache", "repository", "installed"]
 ORIGINAL_OR_REBUILT = ["cache", "repository", "installed"]

@@ -10,12 +10,8 @@ __metaclass__ = type
 
 from .._http.connection import LOGIN
 from .._service.baseline import STATES
+from .._typing import Any, Dict  # noqa: F401
 from .products.selection import observer_of
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PRODUCTS = [
     "cloudant",

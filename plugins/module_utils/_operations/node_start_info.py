@@ -13,11 +13,7 @@ import time
 from .._evidence import sentences_of, subjects_of
 from .._host.start_needs import unmet
 from .._http.ready import Probe, describe
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "service": {"type": "str", "required": True},

@@ -22,12 +22,8 @@ from .._swap.hooks import Hooks
 from .._swap.journal import Store
 from .._swap.node import node_from, request_from
 from .._swap.run import Call
+from .._typing import Any, Dict, List, Tuple  # noqa: F401
 from .products.selection import part
-
-try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PACKAGE = {
     "path": {"type": "path", "required": True},

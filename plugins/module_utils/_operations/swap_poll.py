@@ -15,11 +15,7 @@ import time
 
 from .._swap.following import follow, unless_failed
 from .._swap.journal import Store
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},

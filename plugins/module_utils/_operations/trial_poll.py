@@ -13,11 +13,7 @@ __metaclass__ = type
 
 from .._influxdb.trial.files import Files
 from .._influxdb.trial.following import follow
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},

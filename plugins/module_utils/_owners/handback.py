@@ -24,13 +24,9 @@ from .._packages import installed
 from .._packages.deb.policy import pins
 from .._packages.queries import read_only_manager
 from .._packages.rpm.policy import Policy
+from .._typing import Any, Callable, Dict, List  # noqa: F401
 from . import settings
 from .hold import Hold
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 BASELINE = "handback.json"
 

@@ -25,12 +25,8 @@ from .._errors import FleetError
 from .._host.error_output import failure_text
 from .._host.files import write_file
 from .._packages.rpm.policy import LOCK_PLUGINS, MARK
+from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .jobs import lines, read
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LOCK_ATTEMPTS = 150
 LOCK_PAUSE = 2.0

@@ -23,11 +23,7 @@ import re
 from ansible.module_utils.common.text.converters import to_native
 
 from .._host import procfs
-
-try:
-    from typing import Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Iterator, List, Optional, Tuple  # noqa: F401
 
 Job = collections.namedtuple("Job", ["source", "text"])
 """source: RUNNING, a unit or a cron file. text: the program's base name and its arguments, each followed by a blank.

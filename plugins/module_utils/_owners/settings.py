@@ -18,12 +18,8 @@ import re
 from ansible.module_utils.common.text.converters import to_bytes
 
 from .._host import unit_files
+from .._typing import Any, Dict, List, Tuple  # noqa: F401
 from .jobs import lines, paths
-
-try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DIRECTORIES = (
     "/etc/{0}/*",

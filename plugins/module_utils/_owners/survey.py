@@ -21,17 +21,17 @@ import os
 import re
 
 from .._packages import lock
+from .._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional  # noqa: F401
 from . import settings
 from .hold import Hold
-from .jobs import Jobs, lines, paths, read
+from .jobs import (
+    Job,  # noqa: F401
+    Jobs,
+    lines,
+    paths,
+    read,
+)
 from .updates import updaters
-
-try:
-    from typing import Any, Callable, Dict, Iterable, Iterator, List, Optional  # noqa: F401 (read by type comments)
-
-    from .jobs import Job  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Owner = collections.namedtuple("Owner", ["name", "source"])
 """A tool that manages the product, and where it was found."""

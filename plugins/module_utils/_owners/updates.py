@@ -22,14 +22,13 @@ import os
 import re
 
 from .._packages.order import is_newer, sort_key
-from .jobs import lines, paths, read
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
-
-    from .jobs import Jobs  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, Dict, Iterator, List, Optional, Set  # noqa: F401
+from .jobs import (
+    Jobs,  # noqa: F401
+    lines,
+    paths,
+    read,
+)
 
 Updater = collections.namedtuple("Updater", ["name", "source", "version"])
 """source: the unit or file that enables it. version: what it would install, or None."""

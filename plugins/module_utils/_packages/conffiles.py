@@ -23,11 +23,7 @@ import os
 import stat
 
 from .._host.store import read_json
-
-try:
-    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, Dict, List, Set  # noqa: F401
 
 PADDING = b"\n"
 """Appended to an edited file in a rebuilt package: it changes the digest, but not the meaning."""

@@ -16,11 +16,7 @@ __metaclass__ = type
 import re
 
 from .._release import canonical
-
-try:
-    from typing import Any, Callable, Dict, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, Dict, Set, Tuple  # noqa: F401
 
 KIB = 1024
 DEFAULTS = "/opt/couchdb/etc/default.ini"

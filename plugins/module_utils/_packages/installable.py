@@ -21,16 +21,12 @@ import os
 
 from .._host import links, procfs
 from .._host.execution import is_noexec
+from .._typing import Any, Callable, Dict, List  # noqa: F401
 from . import installed, layout, overlay, service_files
 from .archive import installation
 from .deb import dependencies as deb_dependencies
 from .queries import read_only_manager
 from .rpm import dependencies as rpm_dependencies
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DPKG_SCRIPTS = "/var/lib/dpkg"
 READ_ONLY = 1  # ST_RDONLY of statvfs(3)

@@ -15,14 +15,10 @@ import platform
 import re
 
 from .. import _release
+from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .conffiles import staged
 from .deb.conffiles import DebConffiles
 from .rpm.conffiles import RpmConffiles
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 COMMAND_NOT_FOUND = 127
 DPKG_FORMAT = "${Status}\\n${Version}\\n${Architecture}\\n${Conffiles}\\n"

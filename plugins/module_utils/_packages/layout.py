@@ -22,11 +22,7 @@ import os
 
 from .._host import files, links
 from .._host.store import read_json, write_json
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List  # noqa: F401
 
 LINK = "link"
 DIRECTORY = "directory"

@@ -28,11 +28,7 @@ from .._host import procfs
 from .._host.command import run_command
 from .._host.files import close_on_exec
 from .._host.job import wait_until
-
-try:
-    from typing import Any, Callable, Dict, Iterator, Sequence  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, Dict, Iterator, Sequence  # noqa: F401
 
 LIMIT = 300.0
 """Seconds to wait for another package manager."""

@@ -11,10 +11,7 @@ __metaclass__ = type
 import functools
 import re
 
-try:
-    from typing import Any, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, List, Tuple  # noqa: F401
 
 # How dpkg ranks the characters between numbers. A letter has its code, and any other character follows all letters.
 DPKG_TILDE = -1

@@ -16,11 +16,7 @@ __metaclass__ = type
 import os
 
 from .._host import procfs
-
-try:
-    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List, Set  # noqa: F401
 
 METACOPY = "/sys/module/overlay/parameters/metacopy"
 """The kernel's default for the mount option of that name."""

@@ -14,13 +14,9 @@ import os
 
 from .._errors import FleetError
 from .._host.command import run_command
+from .._typing import Any, Callable, Iterable, Iterator, List  # noqa: F401
 from .layout import Change, LinkGuard  # noqa: F401 (read by type comments)
 from .lock import LIMIT, PackageLock
-
-try:
-    from typing import Any, Callable, Iterable, Iterator, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Installed = collections.namedtuple("Installed", ["version", "intact"])
 """version: "" if the package is not installed; intact: False after an interrupted or failed installation."""

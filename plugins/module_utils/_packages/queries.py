@@ -8,13 +8,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .._typing import Any, Callable, Union  # noqa: F401
 from .deb.manager import Dpkg
 from .rpm.manager import Rpm
-
-try:
-    from typing import Any, Callable, Union  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def read_only_manager(is_rpm, run):

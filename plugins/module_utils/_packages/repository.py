@@ -12,13 +12,9 @@ import shutil
 import tempfile
 
 from .._errors import FleetError
+from .._typing import Any, Dict  # noqa: F401
 from . import signing_keys, staging
 from .order import is_newer, without_epoch
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def has_newer_revision(wanted, packages):

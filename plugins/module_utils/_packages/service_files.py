@@ -23,13 +23,9 @@ import re
 from .._errors import FleetError
 from .._host import service_info, unit_start
 from .._host.procfs import read_text
+from .._typing import Any, Callable, Dict, List, Set  # noqa: F401
 from .deb.conffiles import ListedFile, listed_files  # noqa: F401 (read by type comments)
 from .queries import read_only_manager
-
-try:
-    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PATH = re.compile(r"/[\w./+-]+")
 SCRIPT_BYTES = 1 << 16

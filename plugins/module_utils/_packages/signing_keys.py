@@ -15,10 +15,7 @@ import tempfile
 
 from ansible.module_utils.common.text.converters import to_native
 
-try:
-    from typing import Any, Callable, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, List  # noqa: F401
 
 APT_SETTINGS = """
 #clear APT::Update;

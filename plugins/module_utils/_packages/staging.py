@@ -33,17 +33,13 @@ from .._host import lock, run_state
 from .._host.command import run_command, run_with_proxies
 from .._host.files import digest_of
 from .._host.store import read_json
+from .._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from . import installed
 from .archive import installation
 from .archive.rebuild import Archives
 from .deb.rebuild import Debs
 from .order import sort_key
 from .rpm.rebuild import Rpms
-
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Wanted = collections.namedtuple("Wanted", ["name", "version", "arch", "sha256", "is_exact"])
 """A requested package.

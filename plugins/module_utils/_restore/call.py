@@ -28,20 +28,17 @@ from .._product_names import product_of
 from .._swap.journal import Store
 from .._swap.lease import Lease
 from .._swap.places import LOST_AND_FOUND
+from .._typing import Any, Callable, Dict, Mapping  # noqa: F401
 from . import choice, history, outlook, procedure, rebuild, relocation, restore, serving, states, undo, undo_choice
+from .host import Host  # noqa: F401
 from .moved_files import point_of
-from .procedure import Work
+from .procedure import (
+    Procedure,  # noqa: F401
+    Work,
+)
 from .products.registry import PRODUCTS
 from .record import Record
-
-try:
-    from typing import Any, Callable, Dict, Mapping  # noqa: F401 (read by type comments)
-
-    from .host import Host  # noqa: F401
-    from .procedure import Procedure  # noqa: F401
-    from .records import Backup, Earlier, Found, Unfinished  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .records import Backup, Earlier, Found, Unfinished  # noqa: F401
 
 HOLDER = "restore"
 """In the swap's lock, in place of a swap's id."""

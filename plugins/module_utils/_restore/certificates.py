@@ -29,12 +29,8 @@ from .._host.start_needs import key_pair_problems
 from .._host.undo_points import UNDO
 from .._runtime.layout import is_below
 from .._runtime.view import is_small_file
+from .._typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401
 from . import listing
-
-try:
-    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 CERTIFICATE = re.compile(r"(?m)^-----BEGIN CERTIFICATE-----([^-]+)-----END")
 KEY = re.compile(r"(?m)^-----END [A-Z ]*PRIVATE KEY-----")

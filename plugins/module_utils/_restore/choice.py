@@ -17,17 +17,12 @@ from .._errors import FleetError, name_list
 from .._host import run_state
 from .._host.paths import matches, os_path, path_text
 from .._product_names import AMBIGUOUS, concerns, how_to_choose, labels, product_of
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 from . import relocation
 from .losses import FIND_LOSSES
+from .record import Record  # noqa: F401
+from .records import Backup  # noqa: F401
 from .states import PREPARED, STARTED
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .record import Record  # noqa: F401
-    from .records import Backup  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def choose(options, record):

@@ -23,17 +23,12 @@ from .._host.paths import list_dir, os_path, path_text
 from .._host.store import make_dir
 from .._packages.package_manager import LEFT_BESIDE
 from .._runtime.layout import is_below
+from .._typing import Any, Dict, List, Tuple  # noqa: F401
 from . import listing
 from .certificates import Certificates
+from .host import Host  # noqa: F401
+from .record import Record  # noqa: F401
 from .states import INSTALLED
-
-try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
-
-    from .host import Host  # noqa: F401
-    from .record import Record  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 class Configuration(object):

@@ -43,20 +43,15 @@ from .._swap.control import SELINUX
 from .._swap.journal import Store
 from .._swap.node import node_from
 from .._swap.places import free_suffix
+from .._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from . import listing
 from .host import Host, swap_options
 from .moved_files import link_or_copy
 from .record import Record
+from .records import Installation  # noqa: F401
 from .server_files import BackupFiles, RemovedContainer, ServerFiles, container_description
 from .start_bar import Bar
 from .variables import VariablePlace
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from .records import Installation  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MODEL = "next-container.json"
 """In the restore's workspace."""

@@ -18,16 +18,11 @@ __metaclass__ = type
 from .._errors import FleetError, name_list, problem_of
 from .._host import procfs
 from .._host.paths import os_path
-
-try:
-    from typing import List  # noqa: F401 (read by type comments)
-
-    from .procedure import Work  # noqa: F401
-    from .products.product import Hold  # noqa: F401
-    from .records import Holding, Sending  # noqa: F401
-    from .server_files import BackupFiles  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import List  # noqa: F401
+from .procedure import Work  # noqa: F401
+from .products.product import Hold  # noqa: F401
+from .records import Holding, Sending  # noqa: F401
+from .server_files import BackupFiles  # noqa: F401
 
 MOST_NAMES = 20
 

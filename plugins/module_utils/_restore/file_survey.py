@@ -16,16 +16,11 @@ from .._backup.meter import Meter
 from .._backup.verify import verify_listing
 from .._host.paths import os_path, path_text
 from .._product_names import product_of
+from .._typing import Any, Dict, List  # noqa: F401
 from . import listing, old_settings
 from .certificates import Certificates
+from .records import Files  # noqa: F401
 from .relocation import MACHINE
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    from .records import Files  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MAX_STRAYS = 3
 """A NAS may add one to every directory."""

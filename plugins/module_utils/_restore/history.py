@@ -21,14 +21,9 @@ from .._host.copies import CLEANED
 from .._host.paths import path_text
 from .._host.store import read_json, write_json
 from .._product_names import concerns, product_of
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    from .products.product import Product  # noqa: F401
-    from .record import Record  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List  # noqa: F401
+from .products.product import Product  # noqa: F401
+from .record import Record  # noqa: F401
 
 HANDBACK = "handback.json"
 

@@ -23,26 +23,26 @@ from .._swap import runtime
 from .._swap.control import Control
 from .._swap.journal import Store
 from .._swap.node import node_from
+from .._swap.request import Node  # noqa: F401
 from .._swap.service_state import is_persistent, ownerships, restore_enablement
 from .._swap.starting import Starting
+from .._typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401
 from . import listing, obstacles
 from .moved_files import link_or_copy
 from .products.product import Product
 from .products.registry import PRODUCTS
+from .records import Installation  # noqa: F401
 from .relocation import with_own_probes
 from .server_files import ServerFiles
-from .start_bar import ScriptBar, UnitBar
-from .variables import OfUnit
-
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from .._swap.request import Node  # noqa: F401
-    from .records import Installation  # noqa: F401
-    from .start_bar import Bar  # noqa: F401
-    from .variables import VariablePlace  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .start_bar import (
+    Bar,  # noqa: F401
+    ScriptBar,
+    UnitBar,
+)
+from .variables import (
+    OfUnit,
+    VariablePlace,  # noqa: F401
+)
 
 REQUEST_SECONDS = 30
 

@@ -17,13 +17,8 @@ from .._backup import manifest
 from .._host import files, links
 from .._host.paths import os_path, status
 from .._runtime.layout import is_below
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
-
-    from .._swap.places import Place  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._swap.places import Place  # noqa: F401
+from .._typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401
 
 
 def entries(directory):

@@ -20,13 +20,8 @@ import re
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from .._http.client import basic_auth
-
-try:
-    from typing import Any, Dict, List, Optional, Sequence  # noqa: F401 (read by type comments)
-
-    from .records import Login, ServerState  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List, Optional, Sequence  # noqa: F401
+from .records import Login, ServerState  # noqa: F401
 
 ADMINISTRATOR = "administrator"
 

@@ -19,15 +19,10 @@ from .._host.paths import list_dir, os_path, path_text, status
 from .._host.store import make_dir, read_json, write_json
 from .._host.undo_points import UNDO, Points
 from .._product_names import product_of
-
-try:
-    from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)
-
-    from .._swap.places import Place  # noqa: F401
-    from .record import Record  # noqa: F401
-    from .records import Installation  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._swap.places import Place  # noqa: F401
+from .._typing import Any, Dict, Iterator, List  # noqa: F401
+from .record import Record  # noqa: F401
+from .records import Installation  # noqa: F401
 
 
 def keep_point(record):

@@ -17,11 +17,7 @@ from .._packages import installable
 from .._packages.deb.rebuild import Debs
 from .._packages.rpm.rebuild import Rpms
 from .._text import byte_size
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 
 CONFLICT = re.compile(r"(?:conflicts with|breaks) (\S+?)(?:-\d\S*)?(?: |$)")
 """A relation in the words of dpkg and rpm. Its group is the other package's name."""

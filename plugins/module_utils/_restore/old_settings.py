@@ -23,18 +23,13 @@ from .._host.procfs import read_text
 from .._http.addresses import split_address
 from .._runtime.engine import variables
 from .._runtime.view import is_small_file
+from .._typing import Any, Dict, Iterator, List, Sequence, Tuple  # noqa: F401
 from . import listing
 from .certificates import CERTIFICATE, hosts_of
+from .procedure import Work  # noqa: F401
+from .records import OldSetting  # noqa: F401
 from .relocation import MACHINE, has_lost_address, is_elsewhere, responded_elsewhere
 from .server_files import container_description
-
-try:
-    from typing import Any, Dict, Iterator, List, Sequence, Tuple  # noqa: F401 (read by type comments)
-
-    from .procedure import Work  # noqa: F401
-    from .records import OldSetting  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SETTINGS_FILE = re.compile(r"\.(conf|toml|ya?ml|json|ini|args|env|service|container)$|^/etc/(default|sysconfig)/[^.]+$")
 COMMENT = re.compile(r"(^|\s)[#;].*")

@@ -19,17 +19,12 @@ from .._errors import FleetError, problem_of
 from .._host import run_state
 from .._host.paths import os_path
 from .._product_names import product_of
+from .._typing import Any, Callable, List, Optional  # noqa: F401
 from . import drill, logins, relocation, retention
 from .moved_files import point_of
+from .procedure import Work  # noqa: F401
+from .records import Forecast, Holding, Outlook, ServerState  # noqa: F401
 from .server_files import BackupFiles
-
-try:
-    from typing import Any, Callable, List, Optional  # noqa: F401 (read by type comments)
-
-    from .procedure import Work  # noqa: F401
-    from .records import Forecast, Holding, Outlook, ServerState  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SHORTENED = "retention-shortened"
 

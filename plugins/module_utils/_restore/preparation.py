@@ -28,26 +28,24 @@ from .._errors import FleetError
 from .._host import files, links
 from .._host.paths import free_space, list_dir, os_path, path_text
 from .._host.store import make_dir, replace
-from .._swap.places import LOST_AND_FOUND, RESTORE_SUFFIX
+from .._swap.places import (
+    LOST_AND_FOUND,
+    RESTORE_SUFFIX,
+    Place,  # noqa: F401
+)
 from .._text import byte_size
+from .._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from . import history, listing, relocation, serving
 from .file_survey import survey_files
+from .host import Host  # noqa: F401
 from .moved_files import keep_point, link_or_copy
+from .procedure import Work  # noqa: F401
+from .record import Record  # noqa: F401
+from .records import Files, Stored  # noqa: F401
 from .relocation import GIVEN_PACKAGE
 from .server_files import BackupFiles
 from .states import BEGUN, PREPARED, SAVED, STARTING
 from .survey import Survey
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from .._swap.places import Place  # noqa: F401
-    from .host import Host  # noqa: F401
-    from .procedure import Work  # noqa: F401
-    from .record import Record  # noqa: F401
-    from .records import Files, Stored  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 CHECK_SECONDS = 600
 

@@ -20,26 +20,23 @@ import os
 import traceback
 
 from .._backup.job import is_full
+from .._backup.meter import Meter  # noqa: F401
 from .._errors import FleetError
 from .._host import duplicates
 from .._host.error_output import with_logged_error
 from .._host.paths import os_path
+from .._http.ready import Probe  # noqa: F401
 from .._swap.places import require_mounted
+from .._typing import Any, Callable, Dict, List, Sequence  # noqa: F401
 from . import states
-from .server_files import container_description
+from .host import Host  # noqa: F401
+from .record import Record  # noqa: F401
+from .records import Backup  # noqa: F401
+from .server_files import (
+    ServerFiles,  # noqa: F401
+    container_description,
+)
 from .states import BEGUN, PREPARED, REPLACED, RETURNED, SAVED, STARTED, STARTING
-
-try:
-    from typing import Any, Callable, Dict, List, Sequence  # noqa: F401 (read by type comments)
-
-    from .._backup.meter import Meter  # noqa: F401
-    from .._http.ready import Probe  # noqa: F401
-    from .host import Host  # noqa: F401
-    from .record import Record  # noqa: F401
-    from .records import Backup  # noqa: F401
-    from .server_files import ServerFiles  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Procedure = collections.namedtuple(
     "Procedure",

@@ -22,24 +22,23 @@ from .._couchdb.api.api import api_version, url_path
 from .._couchdb.api.client import connect_locally
 from .._couchdb.backup import view_builds
 from .._couchdb.config import ini, shared_settings
+from .._couchdb.config.shared_settings import Settings  # noqa: F401
 from .._errors import FleetError, name_list
 from .._host import files
 from .._host.job import monotonic
 from .._host.paths import os_path
+from .._typing import Any, Dict  # noqa: F401
 from .._version_rules.couchdb import READS_BOTH
 from . import history, old_settings, preparation, states, steps
-from .procedure import Procedure, Stage, Wording
+from .procedure import (
+    Procedure,
+    Stage,
+    Wording,
+    Work,  # noqa: F401
+)
 from .products import couchdb_files
+from .records import Files, Outlook  # noqa: F401
 from .server_files import BackupFiles
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-
-    from .._couchdb.config.shared_settings import Settings  # noqa: F401
-    from .procedure import Work  # noqa: F401
-    from .records import Files, Outlook  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 REQUEST_SECONDS = 60
 LOCAL = "_local"

@@ -22,14 +22,9 @@ from .._host.paths import path_text
 from .._host.store import read_json, replace, write_json
 from .._product_names import LABELS
 from .._swap.places import RESTORE_SUFFIX, Place, with_further
+from .._typing import Any, List  # noqa: F401
+from .records import Backup, HandedDown, Installation, Stored, Unfinished  # noqa: F401
 from .states import BEGUN, REPLACED, STARTED
-
-try:
-    from typing import Any, List  # noqa: F401 (read by type comments)
-
-    from .records import Backup, HandedDown, Installation, Stored, Unfinished  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 BALLAST_BYTES = 1 << 20
 

@@ -12,13 +12,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-try:
-    from typing import Any, Dict, List, Optional, TypedDict  # noqa: F401 (named in the quoted types)
-except ImportError:  # before Python 3.8
-
-    def TypedDict(name, _fields, total=True):  # type: ignore[misc, no-untyped-def]
-        return type(name, (dict,), {})
-
+from .._typing import Any, Dict, List, Optional, TypedDict  # noqa: F401
 
 # What the server's files say
 

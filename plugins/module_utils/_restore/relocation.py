@@ -16,13 +16,8 @@ from .._host.undo_points import UNDO, Points
 from .._http import addresses, relay
 from .._http.ready import Probe
 from .._product_names import LABELS, product_of
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-
-    from .._swap.request import Node  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._swap.request import Node  # noqa: F401
+from .._typing import Any, Dict  # noqa: F401
 
 GIVEN_PACKAGE = "given_package"
 """In an adapted manifest: the path of the package that takes the place of the backup's."""

@@ -13,12 +13,13 @@ import os
 from .._host import duplicates, files
 from .._swap.places import free_suffix
 from . import drill, history, listing, old_settings, outlook, preparation, states, steps
-from .procedure import Procedure, Stage, WayBack, Wording
-
-try:
-    from .procedure import Work  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .procedure import (
+    Procedure,
+    Stage,
+    WayBack,
+    Wording,
+    Work,  # noqa: F401
+)
 
 
 def store_options(work):

@@ -10,12 +10,8 @@ start (services/retention/service.go). A policy keeps the duration that the repl
 
 from __future__ import absolute_import, division, print_function
 
-try:
-    from typing import List, Optional  # noqa: F401 (read by type comments)
-
-    from .records import Forecast, Policy, ServerState, Shard  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import List, Optional  # noqa: F401
+from .records import Forecast, Policy, ServerState, Shard  # noqa: F401
 
 __metaclass__ = type
 

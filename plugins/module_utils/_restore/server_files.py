@@ -25,11 +25,7 @@ from .._host.paths import os_path
 from .._host.store import read_json
 from .._limits import CONFIGURATION
 from .._runtime.layout import Layout, is_below
-
-try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List, Tuple  # noqa: F401
 
 SCRIPT_ENVIRONMENTS = ("/etc/default/", "/etc/sysconfig/")
 MAX_LINKS = 40

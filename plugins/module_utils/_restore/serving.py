@@ -22,16 +22,11 @@ from .._evidence import REPEATED_AFTER
 from .._host.paths import list_dir, os_path
 from .._host.undo_points import UNDO
 from .._swap.places import LOST_AND_FOUND
+from .._typing import List  # noqa: F401
 from . import history
-
-try:
-    from typing import List  # noqa: F401 (read by type comments)
-
-    from .host import Host  # noqa: F401
-    from .record import Record  # noqa: F401
-    from .records import Backup, Earlier  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .host import Host  # noqa: F401
+from .record import Record  # noqa: F401
+from .records import Backup, Earlier  # noqa: F401
 
 SERVED = "served"
 DOWN = "down"

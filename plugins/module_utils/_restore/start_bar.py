@@ -11,12 +11,8 @@ __metaclass__ = type
 import os
 
 from .._host import files
+from .._typing import List  # noqa: F401
 from .server_files import rewrite
-
-try:
-    from typing import List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DROP_IN = """# A restore is unfinished, so this service must not start. Finish it with dbfleet.upgrade.restore.
 [Unit]

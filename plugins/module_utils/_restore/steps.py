@@ -21,18 +21,13 @@ from .._host import files
 from .._host.paths import os_path, path_text
 from .._host.store import make_dir
 from .._swap.places import free_suffix, with_further
+from .._typing import List, Optional  # noqa: F401
 from . import history, listing, outlook, relocation, serving
 from .configuration import Configuration
 from .moved_files import keep_point
+from .procedure import Work  # noqa: F401
+from .records import Installation  # noqa: F401
 from .states import BEGUN, SET_ASIDE, STARTING, STOPPED
-
-try:
-    from typing import List, Optional  # noqa: F401 (read by type comments)
-
-    from .procedure import Work  # noqa: F401
-    from .records import Installation  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 # Before the stop
 

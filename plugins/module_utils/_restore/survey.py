@@ -19,11 +19,7 @@ from .._host import links
 from .._host.mounts import mount_table
 from .._runtime.layout import is_below
 from .._swap.places import LOST_AND_FOUND, Place
-
-try:
-    from typing import Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Callable, Dict, List  # noqa: F401
 
 
 class Survey(object):

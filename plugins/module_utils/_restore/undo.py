@@ -25,19 +25,19 @@ from .._host.paths import path_text
 from .._host.store import make_dir, replace
 from .._runtime.layout import is_below
 from .._swap.places import LOST_AND_FOUND, RESTORE_SUFFIX, Place, require_mounted
+from .._typing import List  # noqa: F401
 from . import history, listing, outlook, preparation, states, steps
 from .moved_files import MovedFiles, point_of
-from .procedure import Procedure, Stage, WayBack, Wording
+from .procedure import (
+    Procedure,
+    Stage,
+    WayBack,
+    Wording,
+    Work,  # noqa: F401
+)
+from .products.product import Product  # noqa: F401
+from .records import Files  # noqa: F401
 from .survey import Survey
-
-try:
-    from typing import List  # noqa: F401 (read by type comments)
-
-    from .procedure import Work  # noqa: F401
-    from .products.product import Product  # noqa: F401
-    from .records import Files  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 UNSEEN_SECONDS = 30.0
 """How long a server without progress may take to respond, if it did not respond before the restore either."""

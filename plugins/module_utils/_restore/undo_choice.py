@@ -26,17 +26,12 @@ from .._host.paths import os_path, path_text
 from .._host.undo_points import UNDO, Points
 from .._product_names import AMBIGUOUS, how_to_choose, labels, product_of
 from .._release import number
+from .._typing import Any, Dict  # noqa: F401
 from .moved_files import MovedFiles
 from .products.registry import PRODUCTS
+from .record import Record  # noqa: F401
+from .records import Backup  # noqa: F401
 from .states import BEGUN, SET_ASIDE, STARTED
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-
-    from .record import Record  # noqa: F401
-    from .records import Backup  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 USE_BACKUP = "restore a backup instead, with fleet_backup_dir and another fleet_backup_name or none"
 _ENDING = re.compile(r"(?:\.[a-z]+)*$")

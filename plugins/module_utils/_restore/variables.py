@@ -16,15 +16,10 @@ import os
 
 from .._host import files
 from .._host.procfs import read_text
+from .._typing import Any, Dict, List  # noqa: F401
 from . import listing
+from .record import Record  # noqa: F401
 from .server_files import rewrite
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    from .record import Record  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MARK = "dbfleet-drill"
 MARK_VARIABLE = "DBFLEET_DRILL"

@@ -33,16 +33,12 @@ from .._host.job import monotonic, wait_until
 from .._host.service_info import NO_SERVICE
 from .._host.store import native, read_json
 from .._product_names import concerns, product_of
+from .._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 from . import successor, view
 from .engine import Engine, pid_of
 from .host import Host
 from .launcher import ENDING, ImageLauncher, script
 from .layout import Layout
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DEFAULT_CONFIG = "/etc/influxdb/influxdb.conf"
 LOOKUP_PAUSE = 0.5

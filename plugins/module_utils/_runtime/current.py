@@ -17,12 +17,8 @@ import json
 import os
 
 from .._host.store import native
+from .._typing import Any, Dict, Iterator  # noqa: F401
 from .host import Host
-
-try:
-    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 VARIABLE = "DBFLEET_CONTAINER"
 """The result selection of node_container. Steps pass it to every module that runs on the node."""

@@ -21,12 +21,8 @@ import os
 import re
 
 from .._host import procfs
+from .._typing import Any, Dict, List  # noqa: F401
 from .engine import ANONYMOUS, create_command, has_run_command, labels, name_of, networks_of, variables
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 # The names of settings.
 NAME = "the name"

@@ -18,11 +18,7 @@ from .._errors import FleetError
 from .._host import procfs
 from .._host.command import PATH, Result, run_command
 from .._host.store import native
-
-try:
-    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List, Optional, Set  # noqa: F401
 
 ENGINE_VARIABLE = re.compile(r"(DOCKER_(HOST|CONFIG)|CONTAINERS_\w+|REGISTRY_AUTH_FILE)$")
 """The variables of our own environment that an engine gets too."""

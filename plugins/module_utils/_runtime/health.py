@@ -13,10 +13,7 @@ __metaclass__ = type
 
 import collections
 
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 
 HEALTHY = "healthy"
 UNHEALTHY = "unhealthy"

@@ -22,12 +22,8 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from .._host.command import TIMED_OUT
 from .._host.job import finish
+from .._typing import Any, Optional  # noqa: F401
 from .engine import quoted
-
-try:
-    from typing import Any, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LONGEST_TIMEOUT = 60.0
 ENGINE_SECONDS = 3.0

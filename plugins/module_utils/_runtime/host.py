@@ -23,21 +23,8 @@ from .._host.account import Account, account_for, unit_groups
 from .._host.command import KILL_AFTER_SECONDS, run_command
 from .._host.start_needs import bind_error
 from .._limits import CONFIGURATION
+from .._typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Tuple  # noqa: F401
 from .layout import Layout
-
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        Callable,
-        Dict,
-        Iterator,
-        List,
-        Optional,
-        Sequence,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 THREAD_STACK = 1 << 20
 """Stacks count in full against RLIMIT_DATA, and Go uses little of the usual 8 MiB."""

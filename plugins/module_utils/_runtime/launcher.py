@@ -30,17 +30,14 @@ from .._host.activity import io_mebibytes
 from .._host.command import TIMED_OUT, Result
 from .._host.job import finish, monotonic, wait_until
 from .._host.progress import Deadline
+from .._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from . import view
-from .engine import quoted
+from .engine import (
+    Engine,  # noqa: F401
+    quoted,
+)
 from .host import THREAD_STACK, Limits
 from .layout import is_below
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-
-    from .engine import Engine  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ENDING = ".image"
 """Ends the name of the record that stands for a staged image."""

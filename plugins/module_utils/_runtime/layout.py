@@ -10,10 +10,7 @@ __metaclass__ = type
 
 import posixpath
 
-try:
-    from typing import Any, Dict, Sequence  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, Sequence  # noqa: F401
 
 
 def is_below(path, top):

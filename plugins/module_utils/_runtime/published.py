@@ -12,12 +12,8 @@ import collections
 import re
 
 from .._host import procfs
+from .._typing import Any, Dict, List, Sequence  # noqa: F401
 from .engine import create_command
-
-try:
-    from typing import Any, Dict, List, Sequence  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SHARED = "container:"
 """Begins the network mode of a container that uses the network of another, as in a pod."""

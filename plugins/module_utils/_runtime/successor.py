@@ -17,14 +17,9 @@ import collections
 import os
 
 from .._host.store import make_dir, read_json, replace, write_json
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 from .engine import variables
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .layout import Layout  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .layout import Layout  # noqa: F401
 
 Start = collections.namedtuple("Start", ["environ", "args", "directory", "config"])
 """A server's process. config: the path of its configuration file in the container, or "" if it has none."""

@@ -26,14 +26,11 @@ import re
 from .._host import files, links, procfs
 from .._host.paths import list_dir
 from .._host.store import make_dir
-from .layout import is_below
-
-try:
-    from typing import Dict, Iterator, List, Set  # noqa: F401 (read by type comments)
-
-    from .layout import Layout  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Dict, Iterator, List, Set  # noqa: F401
+from .layout import (
+    Layout,  # noqa: F401
+    is_below,
+)
 
 DIRECTORY = "/run/dbfleet"
 SECRETS = "/run/secrets"

@@ -10,10 +10,7 @@ __metaclass__ = type
 
 import re
 
-try:
-    from typing import Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Optional  # noqa: F401
 
 _RESTRICTS_IF_TRUE = re.compile(
     r"(auth|https|tls|hardening)-enabled$"

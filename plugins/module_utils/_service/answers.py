@@ -25,14 +25,10 @@ import time
 from .._errors import FleetError, name_list, problem_of
 from .._host.store import native
 from .._text import plural
+from .._typing import Any, Callable, Dict, Iterator, List, Sequence, Tuple  # noqa: F401
 
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Sequence, Tuple  # noqa: F401 (read by type comments)
-
-    Answer = Dict[str, str]
-    Request = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Answer = Dict[str, str]
+Request = Dict[str, Any]
 
 KIND = "answers"
 DATABASES = "database list"

@@ -32,17 +32,15 @@ from .._errors import FleetError, problem_of
 from .._host import lock, procfs
 from .._host.store import make_dir, read_json, write_json
 from .._runtime.current import runtime
+from .._typing import Any, Dict, List, Type  # noqa: F401
 from .._verdict import accepted_ids
 from . import answers, client_watch, rule
-from .observer import concealed, digest
-
-try:
-    from typing import Any, Dict, List, Type  # noqa: F401 (read by type comments)
-
-    from .observer import Observer  # noqa: F401
-    from .rule import Announcement, Observation  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .observer import (
+    Observer,  # noqa: F401
+    concealed,
+    digest,
+)
+from .rule import Announcement, Observation  # noqa: F401
 
 NAME = "service.json"
 FORMAT = 1

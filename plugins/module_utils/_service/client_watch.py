@@ -23,12 +23,8 @@ from .._clients.rejections import Rejections, expected_uses
 from .._clients.usage import listing, served
 from .._clients.verdict import subject_of
 from .._errors import FleetError, problem_of
+from .._typing import Any, Callable, Dict  # noqa: F401
 from .._verdict import accepted_ids
-
-try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 OPTIONS = ("product", "service", "program", "config", "url", "certificate", "validate_certs", "ca_path", "timeout")
 LOGIN_BLOCKERS = (

@@ -28,16 +28,13 @@ from .._host.command import TIMED_OUT
 from .._runtime import description, health, published
 from .._runtime.engine import pid_of
 from .._runtime.health_run import run_check
+from .._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from . import reachability, rule
-from .observer import digest
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from .observer import Observer  # noqa: F401
-    from .rule import Announcement, Observation  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .observer import (
+    Observer,  # noqa: F401
+    digest,
+)
+from .rule import Announcement, Observation  # noqa: F401
 
 PING_PATHS = {"influxd": "/ping", "beam.smp": "/"}
 """By the server's program, the path of a cheap GET."""

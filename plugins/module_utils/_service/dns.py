@@ -16,11 +16,7 @@ import struct
 from ansible.module_utils.common.text.converters import to_bytes
 
 from .._runtime.current import runtime
-
-try:
-    from typing import List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import List  # noqa: F401
 
 PORT = 53
 SECONDS = 1.0

@@ -21,12 +21,8 @@ import time
 from .._host import procfs
 from .._http.connection import tls_context
 from .._runtime.current import runtime
+from .._typing import Any, Dict, Optional, Set  # noqa: F401
 from .rule import ALERT, FAILS, OFF, ON, is_loopback
-
-try:
-    from typing import Any, Dict, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Socket = collections.namedtuple("Socket", ["protocol", "address", "port"])
 UNCONNECTED = "07"

@@ -13,11 +13,6 @@ import os
 import re
 import time
 
-try:
-    from http.client import HTTPException
-except ImportError:  # Python 2.7
-    from httplib import HTTPException  # type: ignore[import-not-found, no-redef]
-
 from ansible.module_utils.common.text.converters import to_bytes
 
 from .._errors import FleetError, problem_of
@@ -25,12 +20,9 @@ from .._host import procfs, service_info
 from .._http.connection import USER_AGENT
 from .._http.ready import Probe
 from .._runtime.current import runtime
+from .._stdlib import HTTPException
+from .._typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401
 from . import listeners, rule
-
-try:
-    from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SECRET_NAME = re.compile(r"secret|password|passphrase|token|cookie|credential|license-key", re.IGNORECASE)
 ATTEMPTS = 4

@@ -26,13 +26,9 @@ from .._host.start_needs import bind_error
 from .._http.ready import speaks_http
 from .._runtime.current import runtime
 from .._runtime.engine import name_of
+from .._typing import Any, Callable, Dict, List  # noqa: F401
 from . import dns, listeners
 from .rule import ALERT, ANSWERS, ON
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SECONDS = 2.0
 SHORT_ID_LENGTH = 12

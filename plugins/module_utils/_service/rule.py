@@ -48,19 +48,15 @@ import operator
 from .._errors import name_list
 from .._evidence import finding, release_note, unknown
 from .._host.procfs import MASK, mask_logins
+from .._typing import Any, Callable, Dict, Iterable, List, Optional, Set  # noqa: F401
 from .._verdict import ACCEPT_PARTIAL, accepted_ids
 from . import access
 
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional, Set  # noqa: F401 (read by type comments)
-
-    Observation = Dict[str, Any]
-    Announcement = Dict[str, Any]
-    """The kind and name of a difference that a finding has named. With "after", it covers only that value."""
-    Same = Callable[[str, str], bool]
-    """Returns whether two values of a setting have the same effect."""
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Observation = Dict[str, Any]
+Announcement = Dict[str, Any]
+"""The kind and name of a difference that a finding has named. With "after", it covers only that value."""
+Same = Callable[[str, str], bool]
+"""Returns whether two values of a setting have the same effect."""
 
 CONTAINER_KINDS = ("container", "published", "reachable", "health")
 KINDS = (

@@ -29,12 +29,8 @@ from .._host import files, links
 from .._host.change_record import NEVER_RAN
 from .._host.store import make_dir, read_json, write_json
 from .._packages.package_manager import LEFT_BESIDE
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 from .keep_copy import KeepCopy, plan_entries
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 BEFORE = "before.json"
 FILES = "files"

@@ -24,16 +24,10 @@ from .._host import files, procfs
 from .._http.ready import describe
 from .._packages.package_manager import Fields
 from .._runtime.layout import is_below
+from .._typing import Any, Dict, List, Optional  # noqa: F401
+from .context import Context  # noqa: F401
 from .keep_copy import PUT_BACK_ALWAYS
-from .request import RESTORED, SWAPPED
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .context import Context  # noqa: F401
-    from .request import FileSpec, Observation, Package, Request  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .request import RESTORED, SWAPPED, FileSpec, Observation, Package, Request  # noqa: F401
 
 MIB = 1024 * 1024
 

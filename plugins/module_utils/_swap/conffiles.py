@@ -24,11 +24,7 @@ from .._host.store import make_dir, read_json, write_json
 from .._packages import staging
 from .._packages.conffiles import PADDING, has_digest, read_bytes
 from .._packages.package_manager import LEFT_BESIDE, Installed
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, Dict, List  # noqa: F401
 
 
 class ConffileGuard(object):

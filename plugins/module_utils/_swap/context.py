@@ -19,22 +19,15 @@ from .._host import files
 from .._host.paths import move_matches_aside, os_path
 from .._packages.deb import uncompressed
 from .._packages.package_manager import Installed
+from .._typing import Callable, Dict, List, Optional, Sequence  # noqa: F401
+from .backup import Backup  # noqa: F401
 from .conffiles import ConffileGuard
 from .control import Control
-from .data import NO_SNAPSHOTS
-from .request import RESTORED, Observation, Package, wanted_properties
+from .data import NO_SNAPSHOTS, DataChange, Snapshots  # noqa: F401
+from .hooks import Hooks  # noqa: F401
+from .request import RESTORED, FileSpec, Node, Observation, Package, Request, wanted_properties  # noqa: F401
 from .service_state import ServiceState
-
-try:
-    from typing import Callable, Dict, List, Optional, Sequence  # noqa: F401 (read by type comments)
-
-    from .backup import Backup  # noqa: F401
-    from .data import DataChange, Snapshots  # noqa: F401
-    from .hooks import Hooks  # noqa: F401
-    from .request import FileSpec, Node, Request  # noqa: F401
-    from .starting import Starting  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .starting import Starting  # noqa: F401
 
 
 class Context(Control):

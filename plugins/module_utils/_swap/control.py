@@ -17,18 +17,13 @@ import os
 
 from .._errors import FleetError
 from .._host.clean_stop import CleanStop
+from .._host.procfs import Process  # noqa: F401
+from .._host.service import State  # noqa: F401
+from .._typing import Callable, List, Optional  # noqa: F401
 from .downtime import watch_downtime
 from .hooks import Hooks
+from .request import Node  # noqa: F401
 from .starting import Starting
-
-try:
-    from typing import Callable, List, Optional  # noqa: F401 (read by type comments)
-
-    from .._host.procfs import Process  # noqa: F401
-    from .._host.service import State  # noqa: F401
-    from .request import Node  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SELINUX = ["/sys/fs/selinux/enforce", "/selinux/enforce"]
 """One of these exists if SELinux is enabled; the second on CentOS 6."""

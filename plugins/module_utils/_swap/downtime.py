@@ -15,13 +15,9 @@ __metaclass__ = type
 import contextlib
 import threading
 
-try:
-    from typing import Callable, Iterator, Optional  # noqa: F401 (read by type comments)
-
-    from .._host.procfs import Process  # noqa: F401
-    from .request import Node  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._host.procfs import Process  # noqa: F401
+from .._typing import Callable, Iterator, Optional  # noqa: F401
+from .request import Node  # noqa: F401
 
 INTERVAL = 0.2
 """Seconds between requests; downtime is overstated by about this much at most."""

@@ -11,14 +11,11 @@ __metaclass__ = type
 from .._errors import error_in
 from .._host.activity import io_mebibytes
 from .._host.job import wait_until
-from .journal import result_of
-
-try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
-
-    from .journal import Store  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable, Dict, Optional  # noqa: F401
+from .journal import (
+    Store,  # noqa: F401
+    result_of,
+)
 
 FOLLOW_PAUSE = 0.2
 """Seconds between reads of a swap's record. They take CPU from the starting server."""

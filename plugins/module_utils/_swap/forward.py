@@ -22,20 +22,17 @@ import functools
 
 from .._host import files
 from .._packages.package_manager import Installed
+from .._typing import Any, Callable, Dict, Optional  # noqa: F401
 from . import completion, steps
-from .data import NO_SNAPSHOTS
+from .context import Context  # noqa: F401
+from .data import (
+    NO_SNAPSHOTS,
+    DataChange,  # noqa: F401
+)
 from .downtime import watch_downtime
+from .journal import Journal  # noqa: F401
+from .request import Observation  # noqa: F401
 from .starting import Starting
-
-try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
-
-    from .context import Context  # noqa: F401
-    from .data import DataChange  # noqa: F401
-    from .journal import Journal  # noqa: F401
-    from .request import Observation  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SERVING_ORDER = (
     steps.REFUSE_STALE,

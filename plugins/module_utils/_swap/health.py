@@ -19,16 +19,13 @@ import time
 from .._host import journal, procfs
 from .._host.command import run_command
 from .._host.job import monotonic
-from .._http.ready import describe
+from .._http.ready import (
+    Probe,  # noqa: F401
+    describe,
+)
 from .._runtime.current import runtime
 from .._text import plural
-
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from .._http.ready import Probe  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 
 SYSTEMD = "/run/systemd/system"
 PATIENCE = 20.0

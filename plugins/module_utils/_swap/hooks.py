@@ -8,10 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-try:
-    from typing import Any, Callable  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable  # noqa: F401
 
 
 class Hooks(object):

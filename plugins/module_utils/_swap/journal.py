@@ -20,12 +20,8 @@ from .._host import latest
 from .._host.job import Lock, Log
 from .._host.store import read_json
 from .._product_names import product_of
+from .._typing import Any, Callable, Dict, Optional  # noqa: F401
 from . import steps
-
-try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 RESULT = (
     "changed",

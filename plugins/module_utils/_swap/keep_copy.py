@@ -23,12 +23,8 @@ import os
 
 from .._host import duplicates, files, links
 from .._host.store import make_dir, read_json, write_json
+from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .places import next_further
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 COMPLETE = "keep"
 PARTIAL = "keep.partial"

@@ -17,11 +17,7 @@ import os
 from .._host import files
 from .._host.job import Lock, detach, wait_until
 from .._host.store import make_dir, write_json
-
-try:
-    from typing import Any, Callable  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Callable  # noqa: F401
 
 SECONDS = 120.0
 

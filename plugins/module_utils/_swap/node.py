@@ -25,13 +25,9 @@ from .._packages.deb.manager import Dpkg
 from .._packages.installed import COMMAND_NOT_FOUND
 from .._packages.layout import LinkGuard
 from .._packages.rpm.manager import Rpm
+from .._typing import Any, Callable, Dict, List, Optional, Tuple, Union  # noqa: F401
 from .request import Node, Request, file_from, package_from
 from .sleep import without_sleep
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple, Union  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SAFE_ID = re.compile(r"^[A-Za-z0-9][A-Za-z0-9._+-]*\Z")
 INSTALL_LIMIT = 7200.0

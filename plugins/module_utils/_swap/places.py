@@ -24,11 +24,7 @@ from .._host.mounts import Mounts, mount_table
 from .._host.paths import list_dir, matches, path_text
 from .._host.store import make_dir
 from .._runtime.layout import is_below
-
-try:
-    from typing import Iterable, List, Optional, Sequence, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Iterable, List, Optional, Sequence, Set  # noqa: F401
 
 NEWER = ".dbfleet-newer-{0}"
 RESTORE_SUFFIX = ".dbfleet-restore"

@@ -14,11 +14,7 @@ import os
 import pwd
 
 from .._errors import FleetError
-
-try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Any, Dict, Optional  # noqa: F401
 
 # The states that can be requested. Each is also the outcome of a swap that ends in it.
 SWAPPED = "swapped"

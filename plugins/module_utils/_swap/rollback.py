@@ -25,20 +25,15 @@ import os
 
 from .._errors import FleetError, problem_of
 from .._packages.package_manager import Installed
+from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from . import completion, steps
 from .backup import Backup
+from .context import Context  # noqa: F401
+from .data import DataChange  # noqa: F401
 from .downtime import watch_downtime
+from .journal import Journal  # noqa: F401
+from .request import Observation  # noqa: F401
 from .starting import Starting
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .context import Context  # noqa: F401
-    from .data import DataChange  # noqa: F401
-    from .journal import Journal  # noqa: F401
-    from .request import Observation  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 # After either order, the rollback waits for the old version, and checks that it stays up.
 SERVING_ORDER = (

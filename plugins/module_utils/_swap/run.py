@@ -23,25 +23,23 @@ from .._errors import FleetError
 from .._host import change_record
 from .._host.job import wait_until
 from .._host.store import make_dir
+from .._typing import Any, Callable, Dict, Optional, Sequence  # noqa: F401
 from . import check, completion, steps
 from .backup import Backup
 from .context import Context
-from .data import NO_SNAPSHOTS
+from .data import NO_SNAPSHOTS, DataChange, Snapshots  # noqa: F401
 from .following import follow
-from .journal import Journal, inherit_outages, new_record, result_of
+from .hooks import Hooks  # noqa: F401
+from .journal import (
+    Journal,
+    Store,  # noqa: F401
+    inherit_outages,
+    new_record,
+    result_of,
+)
 from .lease import Lease
-from .request import RESTORED, SWAPPED, UNCHANGED
+from .request import RESTORED, SWAPPED, UNCHANGED, Node, Observation, Request  # noqa: F401
 from .swap import Swap
-
-try:
-    from typing import Any, Callable, Dict, Optional, Sequence  # noqa: F401 (read by type comments)
-
-    from .data import DataChange, Snapshots  # noqa: F401
-    from .hooks import Hooks  # noqa: F401
-    from .journal import Store  # noqa: F401
-    from .request import Node, Observation, Request  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 HOLDER_SECONDS = 1.0
 """How long to wait for the description of the lock's holder, which is written just after the lock is taken."""

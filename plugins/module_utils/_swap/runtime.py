@@ -16,14 +16,11 @@ __metaclass__ = type
 import os
 
 from .._host import files, links
-from .._host.procfs import read_text
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .._host.procfs import Process  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._host.procfs import (
+    Process,  # noqa: F401
+    read_text,
+)
+from .._typing import Any, Dict, List, Optional  # noqa: F401
 
 RUN = "/var/run"
 

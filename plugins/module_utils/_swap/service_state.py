@@ -21,15 +21,10 @@ import os
 
 from .._host import files, links, procfs
 from .._host.urls import masked_url
+from .._typing import Any, Dict, List  # noqa: F401
 from . import runtime
 from .backup import Backup
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    from .request import Node, Request  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .request import Node, Request  # noqa: F401
 
 INIT_PID = 1
 

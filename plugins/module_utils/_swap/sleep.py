@@ -14,11 +14,7 @@ import shutil
 
 from .._host.command import PATH
 from .._host.store import make_dir
-
-try:
-    from typing import Iterator, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._typing import Iterator, List  # noqa: F401
 
 SLEEP = """#!/bin/sh
 [ "$DPKG_MAINTSCRIPT_PACKAGE $DPKG_MAINTSCRIPT_NAME $*" = "couchdb postinst 5" ] || PATH={0} exec sleep "$@"

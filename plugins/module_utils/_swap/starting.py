@@ -18,18 +18,17 @@ __metaclass__ = type
 from .._errors import FleetError
 from .._host.activity import StartProgress
 from .._host.error_output import error_line
-from .._host.service import failure
+from .._host.service import (
+    State,  # noqa: F401
+    failure,
+)
 from .._host.store import native
-from .._http.ready import wait_ready
-
-try:
-    from typing import Any, Callable, List, Optional  # noqa: F401 (read by type comments)
-
-    from .._host.service import State  # noqa: F401
-    from .._http.ready import Probe  # noqa: F401
-    from .request import Node  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .._http.ready import (
+    Probe,  # noqa: F401
+    wait_ready,
+)
+from .._typing import Any, Callable, List, Optional  # noqa: F401
+from .request import Node  # noqa: F401
 
 WATCH_PAUSE = 1.0
 """Seconds between queries of the service manager, which take CPU from the starting server."""

@@ -28,19 +28,20 @@ from .._host import clean_stop
 from .._host.error_output import with_logged_error
 from .._host.paths import list_dir
 from .._packages.package_manager import Fields
+from .._typing import List, Optional  # noqa: F401
 from . import check, steps
+from .context import Context  # noqa: F401
 from .forward import Forward
-from .request import FAILED, MANUAL_ROLLBACK, RESTORED, SWAPPED, Package
+from .journal import Journal  # noqa: F401
+from .request import (
+    FAILED,
+    MANUAL_ROLLBACK,
+    RESTORED,
+    SWAPPED,
+    Observation,  # noqa: F401
+    Package,
+)
 from .rollback import Rollback
-
-try:
-    from typing import List, Optional  # noqa: F401 (read by type comments)
-
-    from .context import Context  # noqa: F401
-    from .journal import Journal  # noqa: F401
-    from .request import Observation  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 TRACEBACK_LINES = 10
 

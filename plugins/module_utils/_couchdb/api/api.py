@@ -16,20 +16,10 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError
 from ..._http import connection, session
+from ..._stdlib import quote
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from .request_kinds import BUILDS, kind_of
-from .transport import LONGEST_ERROR, RETRY_PAUSE, SERVER, http_error
-
-try:
-    from urllib.parse import quote
-except ImportError:  # Python 2.7
-    from urllib import quote  # type: ignore[attr-defined, no-redef]
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from .transport import Response, Transport  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .transport import LONGEST_ERROR, RETRY_PAUSE, SERVER, Response, Transport, http_error  # noqa: F401
 
 TRANSIENT = (409, 500, 502, 503, 504)
 """Statuses that occur briefly while a shard opens (409) or a peer joins or leaves."""

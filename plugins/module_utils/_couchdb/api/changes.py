@@ -14,15 +14,10 @@ import time
 
 from ..._errors import FleetError
 from ..._http import session
+from ..._typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401
+from .database_api import DatabaseApi  # noqa: F401
 
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
-
-    from .database_api import DatabaseApi  # noqa: F401
-
-    Rows = List[Dict[str, Any]]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Rows = List[Dict[str, Any]]
 
 PIECE = 1 << 20
 """Bytes parsed at once."""

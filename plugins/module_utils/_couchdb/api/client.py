@@ -15,6 +15,7 @@ from ansible.module_utils.common.text.converters import to_text
 
 from ..._errors import FleetError
 from ..._http import connection
+from ..._typing import Any, Callable, Dict, List, Optional, Sequence, Tuple  # noqa: F401
 from ..._version_rules.couchdb import (
     CHOICE_OF_ENGINE,
     LOCAL_ALIAS,
@@ -27,11 +28,6 @@ from .api import url_path
 from .database_api import NOT_FOUND_ATTEMPTS, DatabaseApi, document_path
 from .paging import read_pages
 from .transport import RETRY_PAUSE, Transport
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ARGUMENTS = dict(
     connection.arguments(5984),

@@ -12,14 +12,10 @@ import collections
 import json
 
 from ..._errors import FleetError
+from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import DBS_INFO
 from .api import Api, url_path, url_value
 from .transport import RETRY_PAUSE
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SEQ_INTERVAL = 1000
 """Rows of a changes feed per sequence, which is the most expensive part of a row in a cluster. CouchDB 1 ignores it."""

@@ -8,17 +8,12 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._typing import Any, Dict, List  # noqa: F401
 from ..._version_rules.couchdb import BULK_GET
 from .api import url_path
 from .changes import follow
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    from .database_api import DatabaseApi  # noqa: F401
-    from .pair import DatabaseNames  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .database_api import DatabaseApi  # noqa: F401
+from .pair import DatabaseNames  # noqa: F401
 
 LONGEST = 1000
 """Escaped bytes that every version accepts. The limit is the server's receive buffer, usually 8 KiB."""

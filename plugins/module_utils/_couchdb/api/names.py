@@ -13,10 +13,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
-try:
-    from typing import Iterable, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Iterable, List  # noqa: F401
 
 USERS = "_users"
 REPLICATOR = "_replicator"

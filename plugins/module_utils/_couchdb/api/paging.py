@@ -10,14 +10,12 @@ __metaclass__ = type
 
 import json
 
-from .api import url_path, url_value
-
-try:
-    from typing import Any, Callable, Dict, Iterator  # noqa: F401 (read by type comments)
-
-    from .api import Api  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Callable, Dict, Iterator  # noqa: F401
+from .api import (
+    Api,  # noqa: F401
+    url_path,
+    url_value,
+)
 
 
 def documents(client, database, page=2000):

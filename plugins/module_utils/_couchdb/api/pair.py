@@ -15,23 +15,17 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError
 from ..._host.threads import thread_pool
 from ..._text import plural
-from .client import ARGUMENTS
+from ..._typing import Any, Callable, Dict, List  # noqa: F401
+from .client import ARGUMENTS, Client
 
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-
-    from .client import Client
-
-    Connect = Callable[[Dict[str, Any]], Client]
-    """Returns a client for the options of a server."""
-    Clock = Callable[[], float]
-    Sleep = Callable[[float], Any]
-    Report = Callable[[Dict[str, Any]], Any]
-    """Receives the progress every few seconds."""
-    Process = Callable[[Dict[str, Any], Report], Dict[str, Any]]
-    """Returns the result for one database, given the module's parameters with its name as "database"."""
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Connect = Callable[[Dict[str, Any]], Client]
+"""Returns a client for the options of a server."""
+Clock = Callable[[], float]
+Sleep = Callable[[float], Any]
+Report = Callable[[Dict[str, Any]], Any]
+"""Receives the progress every few seconds."""
+Process = Callable[[Dict[str, Any], Report], Dict[str, Any]]
+"""Returns the result for one database, given the module's parameters with its name as "database"."""
 
 OPTIONS = dict(ARGUMENTS, host={"type": "str", "required": True, "aliases": ARGUMENTS["host"]["aliases"]})
 """The options of the source, and of the target."""

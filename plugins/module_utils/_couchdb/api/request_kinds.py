@@ -21,10 +21,7 @@ __metaclass__ = type
 import collections
 import re
 
-try:
-    from typing import Any, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, List  # noqa: F401
 
 FINISHES = "The server finishes the request."
 STOPS = "The server reads only as far ahead as we receive, and stops at its next write (rexi.erl, stream2)."

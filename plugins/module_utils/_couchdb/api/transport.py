@@ -19,12 +19,8 @@ from ..._errors import FleetError
 from ..._http import connection
 from ..._http import session as http_session
 from ..._http.client import StdlibSession
+from ..._typing import Any, Callable, Dict, Optional  # noqa: F401
 from .request_kinds import BUILDS, STOPS, kind_of
-
-try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Response = collections.namedtuple("Response", ["code", "text"])
 """code: HTTP status; text: the body, or a stream to read it from."""

@@ -11,16 +11,11 @@ __metaclass__ = type
 import collections
 
 from ..._errors import FleetError
+from ..._typing import Any, Dict, List, Tuple  # noqa: F401
 from ..._version_rules.couchdb import NEW_HASHES
 from .api import url_path
+from .database_api import DatabaseApi  # noqa: F401
 from .names import AUTH_DESIGN
-
-try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
-
-    from .database_api import DatabaseApi  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SHOWN = 3
 """Users that are named for each hash format."""

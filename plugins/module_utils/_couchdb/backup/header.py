@@ -18,10 +18,7 @@ import io
 import os
 import struct
 
-try:
-    from typing import Any, Callable, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Callable, Optional  # noqa: F401
 
 BLOCK_BYTES = 4096
 HEADER_MARK = b"\1"

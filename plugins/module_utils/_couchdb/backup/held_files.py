@@ -23,11 +23,7 @@ import stat
 from ..._errors import FleetError
 from ..._host import job, links, procfs
 from ..._host.paths import status, unreadable
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401
 
 SPARE_DESCRIPTORS = 100
 

@@ -27,12 +27,8 @@ import time
 
 from ..._backup.disk_watch import giving_way
 from ..._host.paths import free_space, list_dir, os_path, status
+from ..._typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401
 from .held_files import HeldFiles
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 COMMIT_SECONDS = 2
 """With batch=ok, or the delayed commits of 2.x, a write reaches its file a second after it was acknowledged."""

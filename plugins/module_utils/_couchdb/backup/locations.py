@@ -16,13 +16,9 @@ from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
 from ..._runtime.layout import is_below
+from ..._typing import Any, Dict, List, Tuple  # noqa: F401
 from ..api.api import api_version
 from ..config import erlang, ini, live_file
-
-try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 TERM_FILES = ("-ssl_dist_optfile", "-config")
 """The flags whose files have Erlang terms."""

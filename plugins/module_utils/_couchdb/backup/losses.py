@@ -22,12 +22,8 @@ import re
 
 from ..._backup import damage
 from ..._errors import name_list
+from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from . import header
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SHOWN = 3
 SHARD_MAP = "_dbs.couch"

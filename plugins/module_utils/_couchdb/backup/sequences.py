@@ -15,12 +15,8 @@ import os
 
 from ..._errors import FleetError
 from ..._host.paths import os_path, path_text
+from ..._typing import Dict  # noqa: F401
 from . import header
-
-try:
-    from typing import Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SUFFIX = ".couch"
 

@@ -28,14 +28,10 @@ from ..._host.paths import free_space, os_path, path_text
 from ..._host.progress import Deadline
 from ..._host.store import make_dir
 from ..._text import all_of, byte_size
+from ..._typing import Any, Dict, List  # noqa: F401
 from . import losses, trial_server
 from .live_copy import DISK_RESERVE
 from .locations import Installation
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DIRECTORY = location.TRIAL_CLONE
 """In the state directory."""

@@ -25,12 +25,8 @@ from ..._host import job, procfs
 from ..._runtime.current import runtime
 from ..._runtime.host import Launcher, Limits
 from ..._runtime.launcher import ImageLauncher
+from ..._typing import Any, Iterator  # noqa: F401
 from ..config import ini, live_file
-
-try:
-    from typing import Any, Iterator  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MEMORY_LIMIT = 1 << 30
 DATA = "data"

@@ -23,19 +23,14 @@ import collections
 import functools
 import os
 
+from ..._backup.meter import Meter  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import list_dir, os_path
 from ..._text import plural
+from ..._typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401
 from ..api.api import url_path
 from ..api.database_api import document_path
 from . import header
-
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
-
-    from ..._backup.meter import Meter  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 INTERVAL = 1
 WAKE_INTERVAL = 70

@@ -27,7 +27,9 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
 from ..._host.threads import thread_pool
+from ..._typing import Any, Dict, Iterator, List, Optional, Set  # noqa: F401
 from ..api import pair
+from ..api.client import Client  # noqa: F401
 from ..api.names import BUILT_IN
 from .compare_content import different_content
 from .compare_functions import FunctionComparison
@@ -35,13 +37,6 @@ from .compare_revisions import PART, RECENT, SHOWN, SIDES, Side, Tally
 from .compare_views import compare_views
 from .metadata import Metadata, differing_properties, effective_security, layout
 from .view_digest import hashed
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SPEC = pair.spec(
     parallel=4,

@@ -14,16 +14,11 @@ __metaclass__ = type
 
 import hashlib
 
+from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..api.api import url_value
 from ..api.database_api import document_path
 from ..api.long_ids import is_long
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from .compare_revisions import Side  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .compare_revisions import Side  # noqa: F401
 
 BATCH = 20
 """Bodies in memory at once."""

@@ -24,24 +24,19 @@ import re
 import uuid
 
 from ..._errors import FleetError, problem_of
+from ..._typing import Any, Callable, Dict, Iterator, List  # noqa: F401
 from ..api.api import url_path
+from ..api.client import Client  # noqa: F401
 from ..api.names import BUILT_IN, SCRATCH
 from .compare_content import BATCH
+from .compare_revisions import Side  # noqa: F401
 from .validation import FUNCTION as VALIDATION
 from .view_digest import failure, hashed, members
 from .view_samples import VOLATILE
 
-try:
-    from typing import Any, Callable, Dict, Iterator, List  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-    from .compare_revisions import Side  # noqa: F401
-
-    Document = Dict[str, Any]
-    CallShow = Callable[[str, Any], Any]
-    """Calls a show function by name, with a request body. Returns its JSON, or {"error": the server's words}."""
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Document = Dict[str, Any]
+CallShow = Callable[[str, Any], Any]
+"""Calls a show function by name, with a request body. Returns its JSON, or {"error": the server's words}."""
 
 REPEATS = 5
 """Databases in which identical design documents are run. With a database per user, there are thousands."""

@@ -24,21 +24,16 @@ import io
 import os
 from zlib import crc32
 
+from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
 from ..api import users
 from ..api.changes import follow
+from ..api.client import Client  # noqa: F401
 from ..api.names import BUILT_IN
 from .validation import REMOVED
 from .view_digest import hashed
 
-try:
-    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-
-    Difference = Dict[str, Any]
-    """A differing document, as in "first" of couchdb_compare: id, difference (its kind), source and target."""
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Difference = Dict[str, Any]
+"""A differing document, as in "first" of couchdb_compare: id, difference (its kind), source and target."""
 
 PART = 25000
 """Documents per file."""

@@ -19,18 +19,12 @@ import struct
 import tempfile
 
 from ..._errors import FleetError, problem_of
+from ..._typing import IO, Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
+from ..api.pair import Clock, Sleep  # noqa: F401
+from .compare_revisions import Side  # noqa: F401
 from .index_reader import IndexReader
-from .view_digest import VIEW, difference, failure, hashed, is_timeout, summarize
+from .view_digest import VIEW, Digest, Index, difference, failure, hashed, is_timeout, summarize  # noqa: F401
 from .views import Views
-
-try:
-    from typing import IO, Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    from ..api.pair import Clock, Sleep  # noqa: F401
-    from .compare_revisions import Side  # noqa: F401
-    from .view_digest import Digest, Index  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 STALL_SECONDS = 120
 """How long the build of a view may make no progress."""

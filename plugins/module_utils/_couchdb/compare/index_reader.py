@@ -14,17 +14,23 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401
 from ..api.api import url_path
-from ..api.client import release
-from .view_digest import HASH_RANGE, VIEW, canonical_json, hashed, index_path, indexes, is_partitioned
-
-try:
-    from typing import Any, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-    from .view_digest import Digest, Index  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..api.client import (
+    Client,  # noqa: F401
+    release,
+)
+from .view_digest import (
+    HASH_RANGE,
+    VIEW,
+    Digest,
+    Index,
+    canonical_json,
+    hashed,
+    index_path,
+    indexes,
+    is_partitioned,
+)  # noqa: F401
 
 SEARCH_QUERY = "?q=*:*&limit=1"
 ROUNDING_ERROR = 1e-6

@@ -11,17 +11,12 @@ __metaclass__ = type
 import re
 
 from ..._errors import FleetError
+from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import CLUSTERED_PURGE, CREATION_TIME, LOCAL_DOCS, SHARD_UUIDS
 from ..api.api import url_path
+from ..api.client import Client  # noqa: F401
 from ..api.names import FINISH_MARKER
 from .view_digest import hashed, is_partitioned
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 EVERY_VERSION = ()
 

@@ -13,19 +13,14 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._errors import FleetError
+from ..._typing import Any, Dict, Iterator, List, Tuple  # noqa: F401
 from ..api import pair
 from ..api.api import url_path
 from ..api.changes import follow
+from ..api.client import Client  # noqa: F401
 from ..api.database_api import IDS_PER_REQUEST
 from ..api.names import BUILT_IN
 from .compare_revisions import SHOWN
-
-try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 KINDS = ("writes", "deletions", "designs")
 

@@ -21,19 +21,14 @@ import re
 import uuid
 
 from ..._errors import FleetError, name_list
+from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import CLUSTERED_PURGE
 from ..api.api import url_path
+from ..api.client import Client  # noqa: F401
 from ..api.database_api import ALL_REPLICAS, document_path
 from ..api.names import BUILT_IN
+from ..api.pair import DatabaseNames  # noqa: F401
 from .metadata import sequence_number
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-    from ..api.pair import DatabaseNames  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 FUNCTION = "validate_doc_update"
 ACTIVE = "dbf1ee7dbf1ee7a1"

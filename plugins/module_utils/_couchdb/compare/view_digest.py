@@ -24,17 +24,12 @@ import json
 import struct
 from zlib import crc32
 
+from ..._errors import FleetError  # noqa: F401
 from ..._text import plural
+from ..._typing import Any, Dict, Iterable, Optional, Tuple  # noqa: F401
 from ..api.api import url_path
 
-try:
-    from typing import Any, Dict, Iterable, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from ..._errors import FleetError  # noqa: F401
-
-    Digest = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Digest = Dict[str, Any]
 
 HASH_RANGE = 1 << 48
 """Hashes and their sums stay exact in every JSON parser."""

@@ -26,22 +26,17 @@ import re
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ..._errors import FleetError
+from ..._typing import Any, Callable, Dict, Iterable, Iterator, List  # noqa: F401
+from ..api.client import Client  # noqa: F401
 from ..api.transport import SLOW_FUNCTION_REMEDY
 from .view_digest import server_words
 
-try:
-    from typing import Any, Callable, Dict, Iterable, Iterator, List  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-
-    Sample = Dict[str, Any]
-    """Stored as JSON: the key and the definition of a set of views, its places, the documents, and results by view."""
-    Place = List[str]
-    """A database, and the id of a design document in it."""
-    Result = Dict[str, Any]
-    """What a view returns for a sample: error, or else rows and, where they apply, digest and reduces."""
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Sample = Dict[str, Any]
+"""Stored as JSON: the key and the definition of a set of views, its places, the documents, and results by view."""
+Place = List[str]
+"""A database, and the id of a design document in it."""
+Result = Dict[str, Any]
+"""What a view returns for a sample: error, or else rows and, where they apply, digest and reduces."""
 
 SCRATCH = "dbfleet_view_check_"
 """How the names of the temporary databases begin."""

@@ -9,20 +9,21 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._errors import FleetError
+from ..._typing import Any, Dict, Optional  # noqa: F401
 from ..api import pair
-from ..api.client import ARGUMENTS
+from ..api.client import (
+    ARGUMENTS,
+    Client,  # noqa: F401
+)
+from ..api.database_api import IndexState  # noqa: F401
 from .index_reader import IndexReader
 from .metadata import sequence_number
-from .view_digest import VIEW, index_path, is_timeout
-
-try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-    from ..api.database_api import IndexState  # noqa: F401
-    from .view_digest import Index  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .view_digest import (
+    VIEW,
+    Index,  # noqa: F401
+    index_path,
+    is_timeout,
+)
 
 OPTIONS = {
     "databases": {"type": "list", "elements": "str", "required": True},

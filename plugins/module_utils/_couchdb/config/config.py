@@ -18,13 +18,9 @@ import os
 import re
 
 from ..._host import procfs
+from ..._typing import Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 
-try:
-    from typing import Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Name = Tuple[str, str]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Name = Tuple[str, str]
 
 FLAG = "maintenance_mode"
 IN_MAINTENANCE = ("couchdb", FLAG)

@@ -20,17 +20,13 @@ import os
 
 from ..._errors import name_list
 from ..._evidence import finding
+from ..._typing import Any, Dict, Iterable, List, Sequence, Set, Tuple  # noqa: F401
 from ..._version_rules.couchdb import READS_BOTH
 from . import config, damage, defaults, erlang, ini, live_file, marked, package_scripts
 from .own_settings import FORMATS, FORMATS_FILE, OwnSettings, backup_directory, release
 
-try:
-    from typing import Any, Dict, Iterable, List, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Finding = Dict[str, str]
-    Name = Tuple[str, str]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Finding = Dict[str, str]
+Name = Tuple[str, str]
 
 DAMAGE_CAUSE = "when the marked lines of an earlier release of this collection were removed"
 

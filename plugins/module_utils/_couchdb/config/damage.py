@@ -20,14 +20,10 @@ import collections
 import glob
 import os
 
+from ..._typing import List, Set, Tuple  # noqa: F401
 from . import config, defaults, ini, live_file, marked
 
-try:
-    from typing import List, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Name = Tuple[str, str]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Name = Tuple[str, str]
 
 BLOCK_SECTIONS = ("couchdb", "chttpd_auth")
 """The sections of the blocks. Their keys fell to the section above when the header went."""

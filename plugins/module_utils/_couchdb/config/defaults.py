@@ -16,15 +16,11 @@ __metaclass__ = type
 
 import re
 
+from ..._typing import Dict, List, Optional, Set, Tuple  # noqa: F401
 from . import ini
 from .known_defaults import DEFAULTS, FORMER_SECTIONS
 
-try:
-    from typing import Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Name = Tuple[str, str]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Name = Tuple[str, str]
 
 COMMENTED_DEFAULT = re.compile(r"^;(?=\[[^\]]+\]\s*$|[\w.:-]+ *=)", re.MULTILINE)
 """The semicolon before a default or its section. Prose and examples have a space after theirs."""

@@ -13,12 +13,8 @@ import re
 
 from ..._host import procfs
 from ..._runtime.current import runtime
+from ..._typing import Dict, List, Sequence  # noqa: F401
 from . import config
-
-try:
-    from typing import Dict, List, Sequence  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PROGRAM = "beam.smp"
 FLAGS = ("-name", "-sname", "-setcookie", "-proto_dist", "-ssl_dist_optfile", "-start_epmd")

@@ -20,16 +20,12 @@ import collections
 import re
 
 from ..._errors import FleetError, name_list
+from ..._typing import Dict, Iterable, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..._version_rules.couchdb import INI_DIALECTS, LAST_KEY_WINS, NO_DELETION, SEMICOLON_IN_VALUES
 from . import config
 
-try:
-    from typing import Dict, Iterable, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Name = Tuple[str, str]
-    Version = Tuple[int, ...]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Name = Tuple[str, str]
+Version = Tuple[int, ...]
 
 # What starts a comment.
 SEMICOLON_AFTER_BLANK = r"(^|[ \t]);"

@@ -16,14 +16,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._typing import Sequence  # noqa: F401
 from ..._version_rules import couchdb as rules
-
-try:
-    from typing import Sequence  # noqa: F401 (read by type comments)
-
-    from ..._version_rules.table import Rule  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._version_rules.table import Rule  # noqa: F401
 
 
 class Change:

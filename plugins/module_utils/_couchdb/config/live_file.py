@@ -29,14 +29,10 @@ from ... import _limits
 from ..._errors import FleetError
 from ..._host import files, links
 from ..._runtime.current import runtime
+from ..._typing import Any, BinaryIO, Callable, Dict, Iterable, Tuple  # noqa: F401
 from . import ini
 
-try:
-    from typing import Any, BinaryIO, Callable, Dict, Iterable, Tuple  # noqa: F401 (read by type comments)
-
-    Name = Tuple[str, str]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Name = Tuple[str, str]
 
 SETTLE = 0.1
 """Seconds in which CouchDB finishes a write that it has begun."""

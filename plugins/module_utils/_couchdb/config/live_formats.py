@@ -16,16 +16,12 @@ __metaclass__ = type
 import os
 
 from ..._errors import FleetError
+from ..._typing import Any, Dict  # noqa: F401
 from ..._version_rules.couchdb import REREADS_INI_FILES
 from ..api.client import connect_locally
 from . import config, ini, live_file
 from .own_settings import FORMATS
 from .ports import CLUSTERED_PORT, WILDCARDS
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LOCAL = "_local"
 REQUEST_SECONDS = 10

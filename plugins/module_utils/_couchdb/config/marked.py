@@ -10,12 +10,8 @@ __metaclass__ = type
 
 import re
 
+from ..._typing import Iterator, List, Tuple  # noqa: F401
 from . import config, ini
-
-try:
-    from typing import Iterator, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MARKER = re.compile(
     r"; (BEGIN|END) (what the former release can read|maintenance mode|out of service), by dbfleet\.upgrade\s*$"

@@ -28,16 +28,12 @@ import re
 from ..._host import files, run_state, store
 from ..._packages import package_manager
 from ..._runtime.current import runtime
+from ..._typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import READS_BOTH, REREADS_INI_FILES
 from ..api.api import api_version
 from . import config, damage, ini, live_file, marked
 
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    Version = Tuple[int, ...]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Version = Tuple[int, ...]
 
 
 FORMATS_FILE = "default.d/00-dbfleet-rollback.ini"

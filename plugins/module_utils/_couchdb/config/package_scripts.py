@@ -20,12 +20,8 @@ import os
 import re
 
 from ..._release import canonical
+from ..._typing import Any, Callable, List, Tuple  # noqa: F401
 from . import live_file
-
-try:
-    from typing import Any, Callable, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SCRIPTS = ("config", "postinst")
 Fault = collections.namedtuple("Fault", ["script", "files", "trigger", "problem", "remedy"])

@@ -18,14 +18,10 @@ import collections
 import socket
 
 from ..._service.listeners import name_of
+from ..._typing import Dict, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY, PROMETHEUS
 
-try:
-    from typing import Dict, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    Settings = Dict[Tuple[str, str], str]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Settings = Dict[Tuple[str, str], str]
 
 WILDCARDS = ("any", "0.0.0.0", "::")
 TLS_FILES = ("cert_file", "key_file", "cacert_file")

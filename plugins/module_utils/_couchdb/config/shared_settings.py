@@ -23,18 +23,14 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import READS_BOTH
 from . import config, ini, live_file
 from .own_settings import NEW_SHA1_PREFIX, OLD_SHA1_PREFIX
 
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    Name = Tuple[str, str]
-    Settings = Dict[Name, str]
-    Changes = Dict[Name, Optional[str]]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Name = Tuple[str, str]
+Settings = Dict[Name, str]
+Changes = Dict[Name, Optional[str]]
 
 ADMINS = "admins"
 LOGIN_REQUIRED = ("chttpd", "require_valid_user_except_for_up")

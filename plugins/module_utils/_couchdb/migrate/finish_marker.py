@@ -21,17 +21,12 @@ __metaclass__ = type
 from ansible.module_utils.common.text.converters import to_text
 
 from ..._errors import FleetError
+from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..api.api import url_path
+from ..api.client import Client  # noqa: F401
 from ..api.names import FINISH_MARKER
+from ..api.pair import DatabaseNames  # noqa: F401
 from ..compare.view_digest import hashed
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-    from ..api.pair import DatabaseNames  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 FORCE = {"type": "bool", "default": False}
 """The option force of the modules that write to a target database."""

@@ -9,10 +9,15 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._errors import FleetError
+from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY
 from ..api import pair, users
 from ..api.api import url_path
-from ..api.client import ARGUMENTS, release
+from ..api.client import (
+    ARGUMENTS,
+    Client,  # noqa: F401
+    release,
+)
 from ..api.database_api import document_path
 from ..api.names import AUTH_DESIGN, REPLICATOR, USERS, is_cluster_local, is_replicator, matching
 from ..compare import validation
@@ -20,13 +25,6 @@ from ..compare.metadata import Metadata, effective_security
 from ..compare.view_digest import VIEW, indexes
 from ..observe import access, settings
 from . import finish_marker
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SPEC = {
     "argument_spec": dict(

@@ -19,9 +19,11 @@ __metaclass__ = type
 import itertools
 
 from ..._errors import FleetError, name_list
+from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
 from ..._version_rules.couchdb import LOCKED_USERS_SECURITY, PARTITIONS
 from ..api import pair
 from ..api.api import url_path
+from ..api.client import Client  # noqa: F401
 from ..api.names import USERS
 from ..compare.metadata import (
     LIMITS,
@@ -34,13 +36,6 @@ from ..compare.metadata import (
 )
 from ..compare.view_digest import hashed, is_partitioned
 from . import finish_marker
-
-try:
-    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SPEC = pair.spec(parallel=10, baselines={"type": "dict", "default": {}}, force=finish_marker.FORCE)
 BATCH = 100

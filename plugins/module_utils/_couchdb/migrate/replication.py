@@ -26,28 +26,36 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError, name_list
 from ..._host.job import monotonic
 from ..._text import plural
+from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import CUMULATIVE_STATS, TARGET_CREATION_TIME
 from ..api import long_ids, pair, users
 from ..api.api import url_path
+from ..api.client import Client  # noqa: F401
 from ..api.database_api import ALL_REPLICAS
 from ..api.names import REPLICATOR, USERS, document_name, is_cluster_local
 from ..compare import validation
 from . import finish_marker, unreadable
 from .metadata_copy import create_target, not_stored
-from .replication_document import REFUSED_BEFORE, definition, meaning, wanted
-from .replication_jobs import COUNTS, HEALTHY, JobList, info_of, job_of, progress_of, state_name
+from .replication_document import (
+    REFUSED_BEFORE,
+    Document,  # noqa: F401
+    definition,
+    meaning,
+    wanted,
+)
+from .replication_jobs import (
+    COUNTS,
+    HEALTHY,
+    Job,  # noqa: F401
+    JobList,
+    info_of,
+    job_of,
+    progress_of,
+    state_name,
+)
 
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-    from .replication_document import Document  # noqa: F401
-    from .replication_jobs import Job  # noqa: F401
-
-    Result = Dict[str, Any]
-    """What couchdb_replication returns for one database."""
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Result = Dict[str, Any]
+"""What couchdb_replication returns for one database."""
 
 SPEC = pair.spec(
     parallel=25,

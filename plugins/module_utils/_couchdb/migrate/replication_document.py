@@ -12,17 +12,12 @@ import base64
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ..._typing import Any, Dict
 from ..api import pair
+from ..api.client import Client  # noqa: F401
 from ..api.names import document_name
 
-try:
-    from typing import Any, Dict
-
-    from ..api.client import Client  # noqa: F401
-
-    Document = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Document = Dict[str, Any]
 
 REFUSED_BEFORE = "refused_before"
 """The member of our document that stores how many documents the target had rejected before this job."""

@@ -10,23 +10,14 @@ __metaclass__ = type
 
 from threading import Lock
 
+from ..._stdlib import unquote
+from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import SCHEDULER
+from ..api.client import Client  # noqa: F401
 from ..compare.metadata import sequence_number
 
-try:
-    from urllib.parse import unquote
-except ImportError:  # Python 2.7
-    from urllib import unquote  # type: ignore[attr-defined, no-redef]
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-
-    Job = Dict[str, Any]
-    """A job as /_scheduler/docs shows it. It has at least doc_id and state."""
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Job = Dict[str, Any]
+"""A job as /_scheduler/docs shows it. It has at least doc_id and state."""
 
 STATE_NAMES = {None: "initializing", "triggered": "running"}
 """Maps a state that the scheduler does not know yet, and the name used before 2.1."""

@@ -8,16 +8,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._typing import Any, Dict  # noqa: F401
 from ..api import pair
 from ..compare.metadata import effective_security
 from . import finish_marker
 from .metadata_copy import not_stored
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
 
 SPEC = pair.spec(parallel=10, force=finish_marker.FORCE)
 

@@ -11,18 +11,13 @@ __metaclass__ = type
 import itertools
 
 from ..._errors import FleetError
+from ..._typing import Iterator, List, Tuple  # noqa: F401
 from ..api.api import url_value
 from ..api.changes import follow
+from ..api.client import Client  # noqa: F401
 from ..api.database_api import document_path
 from ..api.long_ids import RETRIES, is_long
-
-try:
-    from typing import Iterator, List, Tuple  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-    from ..api.pair import DatabaseNames  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..api.pair import DatabaseNames  # noqa: F401
 
 SEARCHED = 20000
 """The replicator follows the changes feed, so it stalls on one of the first documents that the target lacks."""

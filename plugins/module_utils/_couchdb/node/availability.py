@@ -21,14 +21,10 @@ __metaclass__ = type
 import collections
 
 from ..._errors import FleetError, name_list, problem_of
+from ..._typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401
 from .flag import VALUES
 from .node import KEY, SECTIONS
 from .observer import FLAGGED_STATUSES, FLAGGED_VALUES, STATUS
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 TIMEOUT = 5
 """Seconds for a request, and for all shard maps. A request for a frozen member waits until Erlang drops that member."""

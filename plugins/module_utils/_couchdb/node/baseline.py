@@ -24,15 +24,11 @@ from ansible.module_utils.common.text.converters import to_bytes, to_text
 
 from ..._host.files import remove_entry, replacing
 from ..._host.store import make_dir, native, read_json, write_json
+from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Set  # noqa: F401
 from ..compare.view_samples import ViewSampler
 from .sole_shards import SoleShards
 
-try:
-    from typing import Any, Dict, Iterable, Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 
 class NoSamples(Exception):

@@ -23,15 +23,11 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError, name_list
 from ..._http import connection
 from ..._text import plural
+from ..._typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY
 from .node import is_being_rebuilt, read_node
 
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 GATHER = ["up", "membership", "name", "maintenance", "replication"]
 FEW_DATABASES = 10

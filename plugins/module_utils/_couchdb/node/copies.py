@@ -13,18 +13,18 @@ __metaclass__ = type
 
 from ..._errors import FleetError
 from ..._http import connection
+from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..api.api import api_version
 from ..api.client import NODE_LOCAL_ARGUMENTS
-from .replicas import PAIR_KEYS, Node, pair_of, sequence
+from .replicas import (
+    PAIR_KEYS,
+    Node,
+    Replica,  # noqa: F401
+    pair_of,
+    sequence,
+)
 
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from .replicas import Replica  # noqa: F401
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 LOOPBACK = "127.0.0.1"
 CLUSTERED_PORT = 5984

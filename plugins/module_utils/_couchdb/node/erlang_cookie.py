@@ -21,10 +21,7 @@ import struct
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-try:
-    from typing import Any, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Optional  # noqa: F401
 
 EPMD_PORT = 4369
 TIMEOUT = 5

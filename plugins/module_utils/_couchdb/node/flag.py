@@ -11,14 +11,10 @@ __metaclass__ = type
 import collections
 
 from ..._errors import FleetError
+from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .node import KEY, SECTIONS, read_flags
 
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    Flag = Dict[str, Optional[str]]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Flag = Dict[str, Optional[str]]
 
 VALUES = {"enabled": "true", "disabled": "false", "nolb": "nolb"}
 """What the key holds in each state. CouchDB counts every other value as disabled."""

@@ -16,17 +16,13 @@ import functools
 
 from ..._errors import FleetError
 from ..._http import connection
+from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY, READS_BOTH
 from ..api.api import url_path
 from ..config import shared_settings
 from .cluster import hosts_by_version, member_problems, read_member
 
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 SECOND_READING = 1.0
 """Seconds after which a database with a fault is read again, because a client may be changing it."""

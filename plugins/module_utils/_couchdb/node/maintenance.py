@@ -25,24 +25,23 @@ from ..._errors import FleetError, problem_of
 from ..._haproxy import statistics as haproxy
 from ..._http import connection
 from ..._http.addresses import parse_server, split_address
+from ..._typing import Any, Callable, Dict, List, Optional, Union  # noqa: F401
 from ..api.client import ARGUMENTS as SERVER
 from ..api.client import connect_locally
 from .availability import TIMEOUT, Availability
-from .flag import VALUES, CastFlag, HttpFlag
+from .flag import (
+    VALUES,
+    CastFlag,
+    HttpFlag,
+    Method,  # noqa: F401
+)
 from .node import SECTIONS, erlang_host, own_name
 from .observer import FLAGGED_STATUSES, STATUS, Balancer, Node, Observation, Peer, is_effective
 from .stalled_logins import PatientClient
 
-try:
-    from typing import Any, Callable, Dict, List, Optional, Union  # noqa: F401 (read by type comments)
-
-    from .flag import Method  # noqa: F401
-
-    Json = Dict[str, Any]
-    Clock = Callable[[], float]
-    Sleep = Callable[[float], Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
+Clock = Callable[[], float]
+Sleep = Callable[[float], Any]
 
 _BALANCER = {
     "stats_url": {"type": "str", "required": True},

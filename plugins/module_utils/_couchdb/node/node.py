@@ -9,15 +9,12 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._http.addresses import resolve
+from ..._typing import Any, Callable, Dict, List, Mapping, Optional, Set  # noqa: F401
 from ..._version_rules.couchdb import NODE_API
-from ..api.client import release
-
-try:
-    from typing import Any, Callable, Dict, List, Mapping, Optional, Set  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..api.client import (
+    Client,  # noqa: F401
+    release,
+)
 
 SECTIONS = ("couchdb", "cloudant")
 """CouchDB reads the maintenance flag in the first section. Some of Cloudant's documentation sets it in the second."""

@@ -16,16 +16,12 @@ import collections
 
 from ..._errors import FleetError
 from ..._haproxy import statistics as haproxy
+from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .flag import VALUES
 from .node import SECTIONS, read_flags
 from .stalled_logins import stalled
 
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 STATUS = {"enabled": "maintenance_mode", "disabled": "ok", "nolb": "nolb"}
 """What /_up reports in each state."""

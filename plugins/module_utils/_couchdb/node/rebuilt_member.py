@@ -16,15 +16,11 @@ __metaclass__ = type
 import functools
 
 from ..._errors import FleetError, name_list
+from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..api.api import url_path
 from .replicas import sequence
 
-try:
-    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 INTERVAL = 0.2
 

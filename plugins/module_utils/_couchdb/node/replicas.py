@@ -13,15 +13,11 @@ import collections
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
+from ..._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import NODE_API
 from .node import read_node
 
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 GATHER = ["up", "membership", "name"]
 

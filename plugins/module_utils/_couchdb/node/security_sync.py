@@ -21,12 +21,8 @@ import collections
 import functools
 
 from ..._errors import FleetError
+from ..._typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY
-
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 INTERVAL = 0.2
 """Seconds between two rounds of readings."""

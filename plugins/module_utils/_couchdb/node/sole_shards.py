@@ -22,15 +22,11 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError
 from ..._runtime.current import runtime
+from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
 from .copies import named_node, shards_of_node
 from .replicas import document_count, sequence
 
-try:
-    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 CHANGES_PER_PAGE = 2000
 SHARD_MAP = "_dbs"

@@ -17,11 +17,7 @@ from functools import partial
 
 from ..._errors import FleetError
 from ..._http.connection import Unreachable
-
-try:
-    from typing import Any, Callable  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Callable  # noqa: F401
 
 DROP_LIMIT = 90
 """Seconds to wait. With the default net_ticktime, Erlang drops a frozen member after 45 to 75."""

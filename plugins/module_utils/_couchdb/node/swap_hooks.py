@@ -15,13 +15,9 @@ __metaclass__ = type
 
 from ..._errors import FleetError, problem_of
 from ..._swap.hooks import Hooks
+from ..._typing import Any, Dict  # noqa: F401
 from ..api.client import connect_locally
 from .baseline import Baseline
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 class SingleNodeHooks(Hooks):

@@ -29,21 +29,20 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError
 from ..._host.threads import thread_pool
 from ..._http import connection
+from ..._typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401
 from ..api.client import CLUSTER_ARGUMENTS, NODE_LOCAL_ARGUMENTS
 from .cluster import member_problems
-from .replicas import Node, pair_of, sequence
+from .replicas import (
+    Node,
+    Replica,  # noqa: F401
+    pair_of,
+    sequence,
+)
 from .stalled_logins import PatientClient
 
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    from .replicas import Replica  # noqa: F401
-
-    Json = Dict[str, Any]
-    ShardMaps = Dict[str, Json]
-    Goals = Dict[str, Dict[str, int]]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
+ShardMaps = Dict[str, Json]
+Goals = Dict[str, Dict[str, int]]
 
 SHORT_ROUND = 20
 """Seconds. By default, no further round follows one that is this short."""

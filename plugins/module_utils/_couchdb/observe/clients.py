@@ -30,20 +30,12 @@ from ..._clients.usage import Tally, new_usage, new_use
 from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
+from ..._stdlib import unquote_plus
+from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY
 from ..api.api import url_path
 from ..api.transport import MARK
 from . import routes, search
-
-try:
-    from urllib.parse import unquote_plus
-except ImportError:  # Python 2.7
-    from urllib import unquote_plus  # type: ignore[attr-defined, no-redef]
-
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LINE = re.compile(
     r"(?:\[\w+\] )?(2\d{3})-(0[1-9]|1[0-2])-(\d\d)T(\d\d):(\d\d):(\d\d)\S* (?:\S+ \S+: )?\S+ <[\d.]+> (\S+) (.*)"

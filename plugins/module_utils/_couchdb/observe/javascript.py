@@ -11,11 +11,7 @@ __metaclass__ = type
 import re
 
 from ..._errors import name_list
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, List  # noqa: F401
 
 BUILT_IN = ("_design/_auth", "_design/_replicator")
 """The server writes these itself."""

@@ -23,15 +23,11 @@ import time
 
 from ..._service import rule
 from ..._service.observer import digest
+from ..._typing import Any, Dict, List  # noqa: F401
 from ..._version_rules.couchdb import JOB_STATISTICS, SCHEDULER
 from ..api.paging import documents
 
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 
 PREFIX = "the replication "

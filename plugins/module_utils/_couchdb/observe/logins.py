@@ -10,16 +10,12 @@ __metaclass__ = type
 
 import re
 
+from ..._typing import Any, Dict, Tuple  # noqa: F401
 from ..._version_rules.couchdb import READS_BOTH, TABLE, WRAPPED_HASHES
 from ..api.api import url_path
 from ..api.paging import documents
 
-try:
-    from typing import Any, Dict, Tuple  # noqa: F401 (read by type comments)
-
-    Version = Tuple[int, ...]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Version = Tuple[int, ...]
 
 UNREADABLE = u"hashed with {0}, which needs CouchDB {1[0]}.{1[1]}"
 SHA2_HASH = re.compile(r"-pbkdf2:(sha\d+)-")

@@ -31,6 +31,7 @@ from ..._packages import staging
 from ..._runtime.current import runtime
 from ..._service import rule
 from ..._service.observer import Observer, conceal, digest
+from ..._typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401
 from ..._version_rules.couchdb import LAST_KEY_WINS, LOCAL_ALIAS, NO_DELETION, READS_BOTH
 from ..api.client import connect_locally
 from ..config import config, defaults, erlang, ini, live_file, ports
@@ -41,14 +42,9 @@ from . import javascript, jobs, logins, peruser, search
 from .clients import CouchdbReader
 from .reads import CouchdbReads
 
-try:
-    from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Settings = Dict[Tuple[str, str], str]
-    Version = Tuple[int, ...]
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Settings = Dict[Tuple[str, str], str]
+Version = Tuple[int, ...]
+Json = Dict[str, Any]
 
 PUBLIC_PATHS = ("/", "/_up")
 ADMINISTRATOR_PATHS = ("/_all_dbs", "/_active_tasks")

@@ -17,14 +17,10 @@ from ansible.module_utils.common.text.converters import to_bytes
 from ..._errors import FleetError, name_list, problem_of
 from ..._evidence import finding, unknown
 from ..._host.store import native
+from ..._typing import Any, Dict, Iterator, List, Tuple  # noqa: F401
 from ..api.api import url_path
 
-try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
-
-    Settings = Dict[Tuple[str, str], str]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Settings = Dict[Tuple[str, str], str]
 
 FINDING = "peruser-stalls"
 USER_PREFIX = "org.couchdb.user:"

@@ -22,16 +22,12 @@ import re
 from ..._errors import FleetError
 from ..._host.store import native
 from ..._service import answers
+from ..._typing import Any, Dict, Iterator, List, Set  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY
 from ..api.api import url_path
 from ..api.names import is_cluster_local
 
-try:
-    from typing import Any, Dict, Iterator, List, Set  # noqa: F401 (read by type comments)
-
-    Request = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Request = Dict[str, Any]
 
 LISTED = 1000
 """So many databases are compared."""

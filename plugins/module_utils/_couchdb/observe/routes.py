@@ -19,12 +19,8 @@ __metaclass__ = type
 import collections
 
 from ..._clients.behavior import Across, AnyOf, Row, Sign
+from ..._typing import Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules import couchdb as rules
-
-try:
-    from typing import Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Route = collections.namedtuple("Route", ["since", "until", "restricted", "instead"])
 """The versions that add an endpoint, remove it and reserve it for administrators, and what a client can use instead.

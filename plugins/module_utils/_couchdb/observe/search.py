@@ -17,18 +17,13 @@ __metaclass__ = type
 
 from ..._errors import FleetError, name_list
 from ..._service import rule
+from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import CLOUSEAU, NOUVEAU
 from ..compare import view_digest
 from ..compare.view_digest import SERVICES, index_path
+from .javascript import Survey  # noqa: F401
 
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from .javascript import Survey  # noqa: F401
-
-    Indexes = Dict[str, Dict[str, str]]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Indexes = Dict[str, Dict[str, str]]
 
 SERVICE_RULES = {"search": CLOUSEAU, "nouveau": NOUVEAU}
 """The versions that can use each search service, by its feature."""

@@ -24,20 +24,21 @@ import re
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ..._errors import FleetError
+from ..._typing import Any, Collection, Dict, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import CHOICE_OF_ENGINE, CLUSTERING, LOCAL_ALIAS, NODE_VERSIONS, UNCLUSTERED_PREFIXES
 from ..api.api import url_path
 from ..api.client import release
-from ..config.known_defaults import CLAIMS, COMPARED, ERLANG_VIEWS, FORMER_SECTIONS, HANDLERS
+from ..config.known_defaults import (
+    CLAIMS,
+    COMPARED,
+    ERLANG_VIEWS,
+    FORMER_SECTIONS,
+    HANDLERS,
+    Default,  # noqa: F401
+)
 
-try:
-    from typing import Any, Collection, Dict, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from ..config.known_defaults import Default  # noqa: F401
-
-    Config = Dict[str, Dict[str, str]]
-    Version = Tuple[int, ...]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Config = Dict[str, Dict[str, str]]
+Version = Tuple[int, ...]
 
 ENGINE = "query_servers/javascript"
 

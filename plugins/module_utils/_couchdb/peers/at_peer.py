@@ -12,18 +12,13 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._errors import FleetError, name_list
+from ..._typing import Any, Callable, Dict, List, Set  # noqa: F401
 from ..._version_rules.couchdb import SCHEDULER
 from ..api import names
+from ..api.client import Client  # noqa: F401
 from . import job_progress, jobs
 
-try:
-    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 WITHOUT_DOCUMENT = (
     u"The job {0} has no document, and so was not restarted. Unless you have done so, cancel it, and start it again"

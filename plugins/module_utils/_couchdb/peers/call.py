@@ -13,18 +13,13 @@ import time
 from ..._errors import FleetError
 from ..._host.job import monotonic
 from ..._http import connection
+from ..._typing import Any, Callable, Dict  # noqa: F401
 from ..api import pair
+from ..api.client import Client  # noqa: F401
 from . import at_peer, deletions, job_progress, jobs, since, survey
 from .resync import Resync
 
-try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 
 def is_requested(params):

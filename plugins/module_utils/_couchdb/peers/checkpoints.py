@@ -16,14 +16,9 @@ __metaclass__ = type
 import collections
 import email.utils
 
+from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from ..api.api import url_path
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..api.client import Client  # noqa: F401
 
 COUCHDB = "couchdb"
 POUCHDB = "pouchdb"

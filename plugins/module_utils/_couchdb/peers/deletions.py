@@ -25,17 +25,12 @@ import re
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ..._errors import FleetError
+from ..._typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401
 from ..api.api import url_path
+from ..api.client import Client  # noqa: F401
 from . import since
 
-try:
-    from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-
-    Document = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Document = Dict[str, Any]
 
 MAX_LISTED = 250000
 BATCH = 50

@@ -22,18 +22,15 @@ import json
 import re
 
 from ..._host.job import monotonic
+from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import JOB_STATISTICS, SCHEDULER
-from .jobs import base_id
+from ..api.client import Client  # noqa: F401
+from .jobs import (
+    Job,  # noqa: F401
+    base_id,
+)
 
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-    from .jobs import Job  # noqa: F401
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 ERROR = re.compile(r"db_not_found|unauthorized|forbidden|nxdomain|econnrefused|conn_failed|tls_alert|timeout")
 NO_SCHEDULER = "no_scheduler"

@@ -19,22 +19,13 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ..._stdlib import unquote
+from ..._typing import Any, Dict, List  # noqa: F401
 from ..._version_rules.couchdb import SCHEDULER
 from ..api import names, paging
+from ..api.client import Client  # noqa: F401
 
-try:
-    from urllib.parse import unquote
-except ImportError:  # Python 2.7
-    from urllib import unquote  # type: ignore[attr-defined, no-redef]
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 HEADER = "X-Dbfleet-Restore"
 SIDES = ("source", "target")

@@ -25,17 +25,12 @@ import hashlib
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ..._errors import FleetError
+from ..._typing import Any, Callable, Dict, List, Set  # noqa: F401
 from ..._version_rules.couchdb import SCHEDULER
+from ..api.client import Client  # noqa: F401
 from . import checkpoints, deletions, job_progress, jobs, since, survey
 
-try:
-    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 RESTORED = "restored"
 MARK_LENGTH = 16

@@ -15,15 +15,10 @@ import struct
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY
 from ..api.api import url_path, url_value
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..api.client import Client  # noqa: F401
 
 PAGE = 1000
 SHARD = re.compile(r"shards/(?P<range>[0-9a-f]{8}-[0-9a-f]{8})/(?P<database>.+)\.(?P<created>\d+)$")

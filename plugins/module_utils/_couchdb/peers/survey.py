@@ -19,17 +19,12 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._typing import Any, Callable, Dict, Iterable, List  # noqa: F401
 from ..api import names
+from ..api.client import Client  # noqa: F401
 from . import checkpoints, jobs
 
-try:
-    from typing import Any, Callable, Dict, Iterable, List  # noqa: F401 (read by type comments)
-
-    from ..api.client import Client  # noqa: F401
-
-    Json = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Json = Dict[str, Any]
 
 JOB = "job"
 MAX_JOBS = 20

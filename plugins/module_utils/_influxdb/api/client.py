@@ -19,6 +19,7 @@ from ansible.module_utils.common.text.converters import to_bytes
 from ..._errors import FleetError
 from ..._http import connection, session
 from ..._release import canonical
+from ..._typing import Any, Dict, Iterator, Optional  # noqa: F401
 from ..._version_rules.influxdb import OLDEST_LIBRARY
 from . import live, query
 
@@ -30,10 +31,6 @@ try:
 except ImportError:
     IMPORT_ERROR = traceback.format_exc()
 
-try:
-    from typing import Any, Dict, Iterator, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ARGUMENTS = connection.arguments(8086)
 CLUSTER_ARGUMENTS = dict(

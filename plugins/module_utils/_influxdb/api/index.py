@@ -15,14 +15,10 @@ __metaclass__ = type
 import collections
 import re
 
+from ..._typing import Any, Dict, Iterator, List, Optional, Set  # noqa: F401
 from ..._version_rules.influxdb import EMPTY_NAME_MEANS_ALL, LISTS_ALL_FIELDS
 from .metadata import version_tuple
 from .query import QueryFailed, quote
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ANY_NAME = u"/.*/"
 FEW_MEASUREMENTS = 5

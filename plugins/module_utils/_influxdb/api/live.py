@@ -30,11 +30,7 @@ import re
 from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._errors import FleetError
-
-try:
-    from typing import List, Sequence  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import List, Sequence  # noqa: F401
 
 Kind = collections.namedtuple("Kind", ["name", "pattern", "bound", "if_cut_off"])
 """pattern: matches a statement whose names and strings are each a ?, and whose regular expressions are each a #."""

@@ -12,13 +12,9 @@ import re
 
 from ..._errors import FleetError, problem_of
 from ..._host.urls import masked_url
+from ..._typing import Any, Dict, Iterable, List  # noqa: F401
 from ..._version_rules.influxdb import OSS_CLUSTERS
 from .query import quote
-
-try:
-    from typing import Any, Dict, Iterable, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 INTERNAL = "_internal"
 """The server's own monitoring database, which is not user data."""

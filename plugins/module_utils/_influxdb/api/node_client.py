@@ -13,26 +13,18 @@ __metaclass__ = type
 import contextlib
 import socket
 
-try:
-    from http.client import HTTPException
-except ImportError:  # Python 2.7
-    from httplib import HTTPException  # type: ignore[import-not-found, no-redef]
-
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
 from ..._http.client import basic_auth
 from ..._http.connection import LOGIN, USER_AGENT
 from ..._http.ready import Probe, describe
+from ..._stdlib import HTTPException
+from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from ..._version_rules.influxdb import ASSUMED_API_VERSION, QUERY_BY_POST, SHARD_STATISTICS
 from . import live
 from .metadata import read_shards, version_tuple
 from .query import FORM, QueryFailed, QueryReader, TimedOut, body_of, encode_form
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ARGUMENTS = {
     "url": {"type": "str", "default": "http://127.0.0.1:8086"},

@@ -21,31 +21,13 @@ import json
 import re
 import time
 
-try:
-    from urllib.parse import urlencode
-except ImportError:  # Python 2.7
-    from urllib import urlencode  # type: ignore[attr-defined, no-redef]
-
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ..._errors import FleetError
+from ..._stdlib import urlencode
+from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Sequence, Tuple  # noqa: F401
 from . import live
 from .live import NOT_A_STATEMENT
-
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        Callable,
-        Dict,
-        Iterable,
-        Iterator,
-        List,
-        Optional,
-        Sequence,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SERVER = "an InfluxDB server"
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}

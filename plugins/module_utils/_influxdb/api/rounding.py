@@ -14,13 +14,9 @@ __metaclass__ = type
 
 import re
 
+from ..._typing import Any  # noqa: F401
 from .live import QUOTED
 from .query import QueryFailed
-
-try:
-    from typing import Any  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LONG_FRACTION = re.compile(r"\b\d+\.\d{3,}[1-9]")
 ECHO = u"SHOW QUERIES; SHOW MEASUREMENTS ON dbfleet_none WHERE dbfleet_number = {0}"

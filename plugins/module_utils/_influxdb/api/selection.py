@@ -19,26 +19,11 @@ import collections
 import itertools
 import re
 
+from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import CASTS
 from .index import series_keys
 from .metadata import version_tuple
 from .query import UNQUOTABLE, QueryFailed, quote, read_in_parts  # noqa: F401 (read by type comments)
-
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        Callable,
-        Dict,
-        Iterable,
-        Iterator,
-        List,
-        Optional,
-        Sequence,
-        Set,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SAMPLE_SIZE = 20000
 """A sample has fewer items than this."""

@@ -23,17 +23,13 @@ import re
 
 from ansible.module_utils.common.text.converters import to_text
 
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import CASTS, SERIES_FILES
 from .index import Index, series_keys
 from .query import UNQUOTABLE, QueryFailed
 from .selection import SAMPLE_SIZE, Selection, tags_of, within_limits  # noqa: F401 (read by type comments)
 
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Tags = Dict[str, str]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Tags = Dict[str, str]
 
 CURSORS = 2000
 """The most cursors of a statement. One with a full block takes about 18 kB."""

@@ -14,11 +14,7 @@ import socket
 from ..._errors import FleetError
 from ..._host.threads import thread_pool
 from ..._http import connection
-
-try:
-    from typing import Any, Callable, Dict, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Callable, Dict, Tuple  # noqa: F401
 
 INPUTS = ("collectd", "graphite", "opentsdb", "udp")
 """The services that take points by another protocol (influxdata/influxdb v1.8.10 services/)."""

@@ -24,6 +24,7 @@ import os
 from ..._host.files import remove_entry
 from ..._host.paths import list_dir
 from ..._host.store import make_dir
+from ..._typing import Callable, Dict, List, Set  # noqa: F401
 from ..formats import shard
 from ..formats.series_file import SERIES
 from ..snapshot import mirror
@@ -32,11 +33,6 @@ from ..v2 import queues
 from . import files
 from .series import SeriesClone
 from .tree import TreeClone
-
-try:
-    from typing import Callable, Dict, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DATABASE_FILES = (("bolt", files.try_bolt), ("sqlite", files.try_sqlite))
 

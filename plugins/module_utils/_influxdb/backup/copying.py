@@ -26,15 +26,11 @@ from ..._errors import FleetError
 from ..._host.files import remove_entry
 from ..._host.paths import free_space, os_path, path_text
 from ..._host.store import make_dir
+from ..._typing import Any, Dict, Iterator  # noqa: F401
 from ..snapshot.placement import mutable_bytes_in
 from ..trial.resources import disk_reserve
 from ..trial.workspace import Workspace
 from .clone import ServerClone
-
-try:
-    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 CLONE_IN_BACKUP = "clone"
 

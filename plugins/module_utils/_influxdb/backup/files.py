@@ -21,16 +21,12 @@ from ..._errors import FleetError
 from ..._host import links
 from ..._host.job import wait_until
 from ..._host.paths import free_space, path_text, unless_removed
+from ..._typing import Any, Callable, Iterator, Optional, Tuple  # noqa: F401
 from ..formats import bolt, wal
 from ..formats.tsm_file import chunks
 from ..snapshot.mirror import copy_sparsely
 from ..trial.resources import disk_reserve
 from ..v2.queues import FOOTER
-
-try:
-    from typing import Any, Callable, Iterator, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 WRITE_SECONDS = 5
 """How long the server may take to finish a write that it has begun."""

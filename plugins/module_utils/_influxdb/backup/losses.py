@@ -25,6 +25,7 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._backup import damage
 from ..._errors import FleetError, name_list
 from ..._host.paths import os_path
+from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.timestamps import BILLION, format_time
 from ..formats import column, meta_file, shard, tsm_file, wal
@@ -32,11 +33,6 @@ from ..storage import field_index
 from ..v2 import store
 from ..verify import rounds
 from . import sqlite_losses
-
-try:
-    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SHOWN = 3
 SHARD_DEPTH = 3

@@ -14,14 +14,10 @@ from ..._backup.named_files import Setting
 from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
+from ..._typing import Any, Dict, List  # noqa: F401
 from ..server import settings
 from ..server.config_file import read_text
 from ..v2 import settings as settings2
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LIBRARY_VARIABLES = ("SSL_CERT_", "VAULT_")
 """Prefixes of the variables with which Go and Vault's client find certificates."""

@@ -17,14 +17,10 @@ __metaclass__ = type
 import os
 
 from ..._host.paths import list_dir, unless_removed
+from ..._typing import Any, Dict  # noqa: F401
 from ..formats import series_file
 from ..snapshot.mirror import CHUNK_BYTES, IGNORED, ZEROS
 from . import files
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 class SeriesClone(object):

@@ -17,14 +17,10 @@ import struct
 
 from ..._backup import damage
 from ..._errors import FleetError, name_list
+from ..._typing import Any, List, Optional, Set  # noqa: F401
 from ..._version_rules.influxdb import SQLITE_FILE
 from ..api.metadata import version_tuple
 from ..v2 import store
-
-try:
-    from typing import Any, List, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SHOWN = 3
 MAGIC = b"SQLite format 3\0"

@@ -26,13 +26,9 @@ from ..._host.job import monotonic, wait_until
 from ..._host.links import DESCRIPTORS
 from ..._host.paths import list_dir, os_path, status, unless_removed
 from ..._host.procfs import read_text
+from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..snapshot import mirror
 from . import files
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MANIFEST = "MANIFEST"
 """Lists the files of a partition of a tsi1 index. Some versions rewrite it in place."""

@@ -19,19 +19,17 @@ import collections
 import functools
 
 from ..._clients.behavior import Call, traits_of
+from ..._clients.log_tail import Tail  # noqa: F401
 from ..._clients.usage import UNKNOWN_LOGIN, Tally
 from ..._http.connection import USER_AGENT
+from ..._typing import Any, Dict, List, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from . import behavior, request_log, routes
-from .request_log import Start, parameter
-
-try:
-    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
-
-    from ..._clients.log_tail import Tail  # noqa: F401
-    from .request_log import Request  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .request_log import (
+    Request,  # noqa: F401
+    Start,
+    parameter,
+)
 
 Server = collections.namedtuple("Server", ["users", "databases", "requires_login", "first_second"])
 """The running process. first_second: the first time in the log that can only be its own."""

@@ -8,12 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._typing import Any, Mapping  # noqa: F401
 from . import routes
-
-try:
-    from typing import Any, Mapping  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 RECURRING_COUNT = 3
 RECURRING_SECONDS = 600

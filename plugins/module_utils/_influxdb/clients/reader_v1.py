@@ -21,20 +21,18 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._clients import log_tail
 from ..._clients.failures import Totals
-from ..._clients.reader import Reader, log_source
+from ..._clients.reader import (
+    Log,  # noqa: F401
+    Reader,
+    log_source,
+)
 from ..._clients.usage import endpoints_of, is_counter, is_served, new_horizon, new_usage, new_use
 from ..._errors import FleetError
 from ..._runtime.current import runtime
+from ..._typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from . import manual, routes
 from .log_uses import LogUses, Server, resource_name
-
-try:
-    from typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from ..._clients.reader import Log  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 STATS = "; ".join("SHOW STATS FOR '{0}'".format(name) for name in ["httpd"] + sorted(routes.INPUTS))
 COUNTERS = {

@@ -17,24 +17,16 @@ import io
 import re
 import time
 
-try:
-    from http.client import HTTPException
-except ImportError:  # Python 2.7
-    from httplib import HTTPException  # type: ignore[import-not-found, no-redef]
-
 from ..._clients import log_tail
 from ..._clients.failures import Totals
 from ..._clients.reader import Reader
 from ..._clients.usage import MAX_USES, PROGRAM_BY_RUNTIME, new_horizon, new_usage, new_use
 from ..._errors import FleetError
 from ..._http.connection import USER_AGENT
+from ..._stdlib import HTTPException
+from ..._typing import Any, Dict, Iterable, List, Optional  # noqa: F401
 from . import manual, routes
 from .wrong_logins import WrongLogins
-
-try:
-    from typing import Any, Dict, Iterable, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MAX_BYTES = 32 << 20
 """The metrics are sorted by name, so the many of the storage engine come after all but those of the tasks."""

@@ -17,17 +17,10 @@ import calendar
 import collections
 import re
 
-try:
-    from urllib.parse import unquote_plus
-except ImportError:  # Python 2.7
-    from urllib import unquote_plus  # type: ignore[attr-defined, no-redef]
-
 from ansible.module_utils.common.text.converters import to_native
 
-try:
-    from typing import Any, Iterable, Iterator, List, Optional, Union  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._stdlib import unquote_plus
+from ..._typing import Any, Iterable, Iterator, List, Optional, Union  # noqa: F401
 
 Request = collections.namedtuple("Request", ["time", "hosts", "user", "method", "uri", "form", "status", "agent"])
 """The time must stay the first field: log_uses.py compares the others as a slice."""

@@ -15,13 +15,9 @@ __metaclass__ = type
 import collections
 import re
 
+from ..._typing import List, Optional, Sequence  # noqa: F401
 from ..._version_rules.influxdb import V1_1, V1_3, V1_4, V1_5, V1_7, V1_8, V2, V2_1, V2_2
 from ..._version_rules.influxdb_clustered import ENTERPRISE_1_10
-
-try:
-    from typing import List, Optional, Sequence  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 QUERY = "/query"
 WRITE = "/write"

@@ -22,11 +22,7 @@ import re
 from ..._clients.comparison import POLL
 from ..._errors import FleetError
 from ..._http.connection import USER_AGENT
-
-try:
-    from typing import Any, Callable, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Callable, List, Optional  # noqa: F401
 
 READS_PER_LOGIN = 2
 """The scheduler of scrapers reads the file too, but only once in ten seconds."""

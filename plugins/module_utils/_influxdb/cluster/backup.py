@@ -24,6 +24,7 @@ import os
 from ..._errors import FleetError, name_list
 from ..._host.error_output import failure_text
 from ..._host.paths import free_space, list_dir, os_path, path_text
+from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..storage.backup import (
     broken,
@@ -38,13 +39,8 @@ from ..storage.backup import (
 )
 from .influxd_ctl import InfluxdCtl
 
-try:
-    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Marker = Dict[str, Any]
-    Shard = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Marker = Dict[str, Any]
+Shard = Dict[str, Any]
 
 KIND = "cluster"
 """The kind recorded in a verified backup's marker."""

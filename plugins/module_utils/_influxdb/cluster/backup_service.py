@@ -21,11 +21,7 @@ import tarfile
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
 from ..._http import connection, routing
-
-try:
-    from typing import Any, Dict, Generator, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, Generator, Iterator, List, Optional, Set, Tuple  # noqa: F401
 
 # The first byte on the cluster port selects the service, and the second the request, as for influxd backup.
 SERVICE = 3

@@ -20,14 +20,10 @@ import re
 from ..._errors import FleetError, problem_of
 from ..._host.command import run_command
 from ..._release import is_open_cluster
+from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from ..storage.backup import execute
 from . import data_nodes, meta
 from .influxd_ctl import PROGRAM, command_line
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ADD_PATHS = {"meta": "/join", "data": "/add-data"}
 ADDED = re.compile(r"^Added \w+ node \d+ at (\S+)", re.MULTILINE)

@@ -20,6 +20,7 @@ import collections
 import time
 
 from ..._errors import FleetError
+from ..._typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401
 from .data_nodes import DataNodes
 from .leader import find_leader
 from .membership import (  # noqa: F401 (read by type comments)
@@ -31,18 +32,13 @@ from .membership import (  # noqa: F401 (read by type comments)
 from .problems import is_explained_by_detachment, member_problems, membership_problems, shard_problems
 from .survival import Replica, lost_replicas, unreadable_replicas  # noqa: F401 (read by type comments)
 
-try:
-    from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Member = Dict[str, Any]
-    MetaStatus = Dict[str, Any]
-    Params = Dict[str, Any]
-    Shard = Dict[str, Any]
-    AddressesByVersion = Dict[str, List[str]]
-    Clock = Callable[[], float]
-    Sleep = Callable[[float], Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Member = Dict[str, Any]
+MetaStatus = Dict[str, Any]
+Params = Dict[str, Any]
+Shard = Dict[str, Any]
+AddressesByVersion = Dict[str, List[str]]
+Clock = Callable[[], float]
+Sleep = Callable[[float], Any]
 
 PAUSE = 1.0
 """Seconds between two reads."""

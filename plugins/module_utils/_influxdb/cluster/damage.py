@@ -19,17 +19,13 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._errors import FleetError
+from ..._typing import Any, Callable, Dict, List, Set  # noqa: F401
 from ..api.timestamps import BILLION, parse_time
 from .data_nodes import DataNodes  # noqa: F401 (read by type comments)
 from .replicas import Comparison, Pair
 from .survival import Replica, lost_replicas, readable, serving_owners
 
-try:
-    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
-
-    Shard = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Shard = Dict[str, Any]
 
 RECENT = 86400 * BILLION
 """Nanoseconds since its end within which a shard is expected to have had writes."""

@@ -11,29 +11,21 @@ __metaclass__ = type
 import contextlib
 import json
 
-try:
-    from urllib.parse import quote_plus
-except ImportError:  # Python 2.7
-    from urllib import quote_plus  # type: ignore[attr-defined, no-redef]
-
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
 from ..._errors import FleetError
 from ..._http import connection, session
 from ..._release import canonical, is_open_cluster
+from ..._stdlib import quote_plus
+from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
 from ..api import live, query
 from . import backup_service
 from .local_reader import LocalReader
 from .transport import open_session, query_client
 
-try:
-    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-
-    Member = Dict[str, Any]
-    Params = Dict[str, Any]
-    Shard = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Member = Dict[str, Any]
+Params = Dict[str, Any]
+Shard = Dict[str, Any]
 
 HTTP_PORT = 8086
 SERVER = "a data node"

@@ -19,15 +19,11 @@ __metaclass__ = type
 from ..._errors import FleetError
 from ..._host.progress import Deadline
 from ..._http import connection
+from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    Params = Dict[str, Any]
-    Result = Dict[str, Any]
-    Sleep = Callable[[float], Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Params = Dict[str, Any]
+Result = Dict[str, Any]
+Sleep = Callable[[float], Any]
 
 QUERY = u"SHOW STATS FOR 'write'; SHOW STATS FOR 'hh_processor'; SHOW DIAGNOSTICS"
 DELIVERY_SECONDS = 90

@@ -17,11 +17,7 @@ import re
 
 from ..._errors import FleetError
 from ..._http.addresses import is_local, split_address
-
-try:
-    from typing import Any, Callable, List, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Callable, List, Optional, Set  # noqa: F401
 
 LOOPBACK = re.compile(r"(localhost|127\.[0-9.]+|::1)$", re.IGNORECASE)
 THIS_MACHINE = "this machine"

@@ -22,17 +22,13 @@ from ..._errors import FleetError
 from ..._http import connection
 from ..._http.addresses import split_address
 from ..._release import is_open_cluster
+from ..._typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401
 from .data_nodes import PROBE_TIMEOUT
 from .hostnames import is_loopback
 from .leader import meta_target
 
-try:
-    from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-
-    Member = Dict[str, Any]
-    Params = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Member = Dict[str, Any]
+Params = Dict[str, Any]
 
 Identity = collections.namedtuple("Identity", ["member", "own_address"])
 """The member at an address, or None; and the address under which the node is or would be listed, or None if unknown."""

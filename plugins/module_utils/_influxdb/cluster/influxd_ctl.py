@@ -18,12 +18,8 @@ from ..._errors import FleetError
 from ..._host.error_output import failure_text
 from ..._host.paths import os_path, path_text
 from ..._http import connection
+from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..storage.backup import execute
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PROGRAM = {"type": "path", "default": "/usr/bin/influxd-ctl"}
 META_HTTP_PORT = 8091

@@ -13,14 +13,10 @@ import collections
 from ..._errors import FleetError
 from ..._http import connection
 from ..._http.addresses import parse_server
+from ..._typing import Any, Callable, Dict, List  # noqa: F401
 
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-
-    MetaStatus = Dict[str, Any]
-    Params = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+MetaStatus = Dict[str, Any]
+Params = Dict[str, Any]
 
 Leader = collections.namedtuple("Leader", ["client", "status", "meta_nodes"])
 """The leader's client and status, and the status of every meta node that was queried, including the leader."""

@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import EMPTY_NAME_MEANS_ALL
 from ..api.index import ANY_NAME
 from ..api.query import Row, quote, rows_of  # noqa: F401 (read by type comments)
@@ -16,13 +17,8 @@ from ..api.splitter import Splitter
 from ..api.timestamps import LAST_TIME, parse_time
 from ..fingerprint.buckets import FIRST_TIME
 
-try:
-    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Shard = Dict[str, Any]
-    Table = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Shard = Dict[str, Any]
+Table = Dict[str, Any]
 
 EARLIEST_POINT = FIRST_TIME + 2
 """InfluxDB reserves the two lowest times (MinNanoTime in models/time.go)."""

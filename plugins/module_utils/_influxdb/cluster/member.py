@@ -25,6 +25,7 @@ from ..._errors import FleetError, name_list, problem_of
 from ..._http import connection
 from ..._http.addresses import resolve, split_address
 from ..._text import plural
+from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..._verdict import ACCEPT_PARTIAL
 from ..api.metadata import INTERNAL
 from .data_nodes import DataNodes
@@ -36,15 +37,10 @@ from .membership import REATTACH
 from .removal import require_redundant
 from .survival import has_majority
 
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    Member = Dict[str, Any]
-    MetaStatus = Dict[str, Any]
-    Params = Dict[str, Any]
-    Connect = Callable[[Params], Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Member = Dict[str, Any]
+MetaStatus = Dict[str, Any]
+Params = Dict[str, Any]
+Connect = Callable[[Params], Any]
 
 POLLS = 20
 PAUSE = 0.5

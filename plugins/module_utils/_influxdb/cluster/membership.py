@@ -19,13 +19,9 @@ __metaclass__ = type
 import collections
 
 from ..._errors import FleetError, problem_of
+from ..._typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..formats.shards import CLIENT_FILE
-
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 REATTACH = (
     "copy {0} from the meta directory of another data node, make it readable for the service's user, and restart the node"

@@ -21,12 +21,8 @@ from ..._http import connection
 from ..._http import session as http_session
 from ..._http.client import StdlibSession
 from ..._release import canonical
+from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from .transport import open_session
-
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 HTTP_PORT = 8091
 SERVER = "a meta node of InfluxDB Enterprise or InfluxDB Cluster"

@@ -19,16 +19,12 @@ __metaclass__ = type
 
 import collections
 
+from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
 from ..api.timestamps import BILLION, parse_time
 from .survival import Replica, owners_that_lost, readable  # noqa: F401 (read by type comments)
 
-try:
-    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-
-    Owner = Dict[str, Any]
-    Shard = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Owner = Dict[str, Any]
+Shard = Dict[str, Any]
 
 SLACK = 0.1
 """The tolerated imbalance, as a fraction of the average node size."""

@@ -19,19 +19,15 @@ __metaclass__ = type
 import collections
 
 from ..._errors import name_list
+from ..._typing import Any, Dict, Iterable, List, Set  # noqa: F401
 from ..api.metadata import INTERNAL
 from .membership import REATTACH, Membership  # noqa: F401 (read by type comments)
 from .survival import Replica  # noqa: F401 (read by type comments)
 
-try:
-    from typing import Any, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
-
-    Member = Dict[str, Any]
-    MetaStatus = Dict[str, Any]
-    Problem = Dict[str, Any]
-    Shard = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Member = Dict[str, Any]
+MetaStatus = Dict[str, Any]
+Problem = Dict[str, Any]
+Shard = Dict[str, Any]
 
 REBALANCE = "What to do: run the playbook dbfleet.upgrade.influxdb_rebalance"
 

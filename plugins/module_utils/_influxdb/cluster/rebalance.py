@@ -25,6 +25,7 @@ from collections import Counter
 from ..._errors import FleetError, name_list
 from ..._host.progress import speed
 from ..._host.threads import thread_pool
+from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from .cluster import read_cluster
 from .damage import damaged_replicas
@@ -48,16 +49,11 @@ from .shard import owner_at, reject_bad_copy
 from .survival import Replica, lost_replicas, readable
 from .truncation import truncate
 
-try:
-    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Cluster = Dict[str, Any]
-    Params = Dict[str, Any]
-    Shard = Dict[str, Any]
-    Clock = Callable[[], float]
-    Sleep = Callable[[float], Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Cluster = Dict[str, Any]
+Params = Dict[str, Any]
+Shard = Dict[str, Any]
+Clock = Callable[[], float]
+Sleep = Callable[[float], Any]
 
 ROUND = 30
 """Seconds of copying between inspections, so that a bad replica does not serve for long."""

@@ -21,18 +21,14 @@ __metaclass__ = type
 import collections
 
 from ..._errors import FleetError, name_list
+from ..._typing import Any, Dict, List, Sequence, Set  # noqa: F401
 from ..._verdict import ACCEPT_PARTIAL
 from .changes import after_change
 from .data_nodes import DataNodes  # noqa: F401 (read by type comments)
 from .replicas import ACCEPT_DIFFERENT, MISSED_DELETION, Comparison, Pair
 from .survival import Replica, owners_that_lost, readable, serving_owners
 
-try:
-    from typing import Any, Dict, List, Sequence, Set  # noqa: F401 (read by type comments)
-
-    Shard = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Shard = Dict[str, Any]
 
 ACCEPT = {"type": "list", "elements": "str", "default": [], "choices": [ACCEPT_DIFFERENT, ACCEPT_PARTIAL]}
 """The option accept of the modules that remove replicas."""

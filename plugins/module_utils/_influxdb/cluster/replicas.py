@@ -27,6 +27,7 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
 from ..._text import plural
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..._verdict import objection
 from ..api.selection import SHORTEST, Selection, within_limits  # noqa: F401 (read by type comments)
 from ..api.timestamps import BILLION, format_time, parse_time
@@ -36,15 +37,10 @@ from .hinted_handoff import await_delivery
 from .local_reader import LocalReader, bounds, whole_shard  # noqa: F401 (read by type comments)
 from .routing import Routing, groups_of, series_key
 
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Shard = Dict[str, Any]
-    Sleep = Callable[[float], Any]
-    Period = Tuple[int, int]  # start and exclusive end, in nanoseconds
-    Value = Tuple[int, str, str, Any]  # time, series key, column and value; a plain tuple, because there are many
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Shard = Dict[str, Any]
+Sleep = Callable[[float], Any]
+Period = Tuple[int, int]  # start and exclusive end, in nanoseconds
+Value = Tuple[int, str, str, Any]  # time, series key, column and value; a plain tuple, because there are many
 
 WINDOW = 100000
 """Values per node that are held in memory at once."""

@@ -20,15 +20,11 @@ __metaclass__ = type
 import collections
 import re
 
+from ..._typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..api.timestamps import parse_time
 from .local_reader import bounds
 
-try:
-    from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Shard = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Shard = Dict[str, Any]
 
 FNV_OFFSET = 0xCBF29CE484222325
 FNV_PRIME = 0x100000001B3

@@ -19,6 +19,7 @@ __metaclass__ = type
 
 from ..._errors import FleetError
 from ..._http.addresses import resolve
+from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .changes import after_change
 from .damage import confirmed_losses
 from .data_nodes import DataNodes
@@ -28,14 +29,9 @@ from .placement import COPY, Step, is_closed
 from .removal import remove_replica, require_redundant
 from .replicas import Comparison, Pair
 
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    Owner = Dict[str, Any]
-    Params = Dict[str, Any]
-    Shard = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Owner = Dict[str, Any]
+Params = Dict[str, Any]
+Shard = Dict[str, Any]
 
 
 def set_copy(params, connect, check_mode, now, data_nodes=DataNodes, resolve=resolve):

@@ -20,16 +20,12 @@ __metaclass__ = type
 
 import collections
 
+from ..._typing import Any, Dict, List, Set  # noqa: F401
 from ..api.metadata import INTERNAL
 
-try:
-    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
-
-    MetaStatus = Dict[str, Any]
-    Owner = Dict[str, Any]
-    Shard = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+MetaStatus = Dict[str, Any]
+Owner = Dict[str, Any]
+Shard = Dict[str, Any]
 
 Replica = collections.namedtuple("Replica", ["shard_id", "address"])
 """Names the replica of one shard on one data node."""

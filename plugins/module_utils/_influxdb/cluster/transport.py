@@ -20,12 +20,8 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError
 from ..._http import connection, session
 from ..._http.client import HttpClient, StdlibSession
+from ..._typing import Any, Dict, Iterator  # noqa: F401
 from ..api import client, query
-
-try:
-    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def open_session(params, server):

@@ -17,6 +17,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._errors import FleetError, name_list
+from ..._typing import Any, Callable, Dict, List, Set  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.selection import within_limits
 from ..api.timestamps import BILLION, format_time, parse_time
@@ -26,13 +27,8 @@ from .leader import find_leader
 from .local_reader import whole_shard
 from .routing import groups_of
 
-try:
-    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
-
-    Params = Dict[str, Any]
-    Shard = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Params = Dict[str, Any]
+Shard = Dict[str, Any]
 
 ACCEPT_FUTURE = "future-points"
 

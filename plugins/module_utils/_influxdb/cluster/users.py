@@ -27,16 +27,12 @@ from ..._errors import FleetError, name_list
 from ..._host.paths import os_path
 from ..._http import connection
 from ..._http.client import HttpClient
+from ..._typing import Any, Dict, Tuple  # noqa: F401
 from ..._version_rules.influxdb_clustered import CLUSTER_VERSION_PATTERN
 from ..formats import meta_file as metastore
 from ..formats import protobuf
 from .leader import find_leader
 from .meta import SERVER, MetaNode
-
-try:
-    from typing import Any, Dict, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 # From services/meta/internal/meta.proto: the fields of Command, a command type, and the fields of CreateUserCommand.
 TYPE_FIELD = 1

@@ -39,17 +39,13 @@ from ..._host.store import read_json, write_json
 from ..._swap.data import DataChange
 from ..._swap.places import free_suffix, require_mounted
 from ..._text import plural
+from ..._typing import Any, Callable, Dict, Optional  # noqa: F401
 from ..formats import meta_file
 from ..snapshot import parts, placement, snapshot
 from ..snapshot.mirror import RESERVE, Mirror
 from ..storage import reindex
 from ..v2 import metastore, queues, store
 from . import guard, losses, metadata_conversion, shards, upgrade_command
-
-try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 RECORD = "conversion.json"
 FORMAT = 1

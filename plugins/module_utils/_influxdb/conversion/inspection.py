@@ -25,6 +25,7 @@ from ..._runtime.current import runtime
 from ..._service import baseline
 from ..._service.observer import digest
 from ..._swap.backup import Backup
+from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..._version_rules.influxdb import V2, V2_PREFIX
 from ..api.node_client import Api
 from ..formats import meta_file
@@ -41,11 +42,6 @@ from ..v2.downgrade import Downgrade
 from ..verify.catalog import Catalog
 from . import conversion, losses, metadata_conversion, reserved_tags
 from .last_writer import last_writer
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SERVERS = "servers.json"
 """In a change's backup directory: the settings of the old and the new version."""

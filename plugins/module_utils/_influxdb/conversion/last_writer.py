@@ -18,16 +18,12 @@ import re
 from ..._errors import FleetError
 from ..._host.paths import list_dir, os_path, path_text
 from ..._host.procfs import read_text
+from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..._version_rules.influxdb import V1_PREFIX, V2_PREFIX
 from ..formats import shard
 from ..server.config_file import tables
 from ..v2 import store
 from . import guard
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 V1_CONFIGS = ("/etc/influxdb/influxdb.conf", "/etc/influxdb/influxdb.conf.rpmsave")
 MIGRATION_COPY = re.compile(r"^(.*)\.pre-v?(\d.*)-upgrade\.backup$")

@@ -24,16 +24,12 @@ from ansible.module_utils.common.text.converters import to_bytes
 
 from ..._errors import FleetError, problem_of
 from ..._host.paths import os_path, path_text
+from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..formats import meta_file
 from ..snapshot import snapshot
 from ..v2 import metastore, store
 from ..verify import catalog
 from . import metadata_conversion
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 FIRST_BOLT = "converted.bolt"
 """In the backup directory: the metadata that 2.x began with."""

@@ -22,15 +22,11 @@ import collections
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError, name_list
+from ..._typing import Any, Dict, List, Tuple  # noqa: F401
 from ..formats import meta_file
 from ..formats.protobuf import encode, fields, values_of, without_fields
 from ..v2 import store
 from ..v2.metastore import converted_databases, grants, portable_v1, portable_v2
-
-try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PRIMARY_BUCKET = "default"
 """The setup of 2.x requires a bucket. It stays empty."""

@@ -20,6 +20,7 @@ from ..._evidence import not_checked
 from ..._runtime.current import runtime
 from ..._service import listeners, rule
 from ..._service.observer import CONFIGURED, Observer, digest
+from ..._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from ..._version_rules.influxdb import STRICTER_HARDENING
 from ..api.metadata import version_tuple
 from ..clients.reader_v2 import V2Reader
@@ -32,11 +33,6 @@ from ..server import rehearsal
 from ..server import settings as v1_settings
 from ..v2 import settings, translation
 from ..v2.api2 import Api2
-
-try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SETUP = "the initial setup"
 V1_KINDS = ("administrators", "jobs")

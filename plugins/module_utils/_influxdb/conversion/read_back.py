@@ -21,17 +21,13 @@ import os
 
 from ..._errors import FleetError
 from ..._host.paths import os_path, path_text
+from ..._typing import Any, Dict, List, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.timestamps import BILLION
 from ..formats import meta_file
 from ..v2 import metastore, store
 from ..v2.api2 import Api2
 from . import conversion, losses
-
-try:
-    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def of_conversion(params):

@@ -17,16 +17,12 @@ import time
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError, problem_of
+from ..._typing import Any, Dict, Iterator, List, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.query import quote
 from ..api.selection import Selection
 from ..api.splitter import Splitter
 from ..api.timestamps import BILLION, LAST_TIME
-
-try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 RESERVED = ("_field", "_measurement")
 """From models/points.go, without the single bytes 0x00 and 0xff, which InfluxQL cannot name."""

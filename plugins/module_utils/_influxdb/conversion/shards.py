@@ -19,17 +19,13 @@ import os
 
 from ..._host import files, links
 from ..._host.paths import list_dir, move_aside, os_path
+from ..._typing import Any, Dict, Set  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..formats import tombstones, tsm_file, wal
 from ..formats.series_file import SERIES
 from ..snapshot import mirror
 from ..snapshot.snapshot import file_path, is_same_file
 from ..storage import field_index, reindex
-
-try:
-    from typing import Any, Dict, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 STORED = (tsm_file.SUFFIX, tombstones.SUFFIX, wal.SUFFIX)
 """Suffixes of the files that hold a shard's writes and deletes."""

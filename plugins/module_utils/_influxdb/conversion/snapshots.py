@@ -17,16 +17,12 @@ import os
 
 from ..._host.files import remove_entry
 from ..._host.store import make_dir, write_json
+from ..._typing import Any, Dict, List, Tuple  # noqa: F401
 from ..snapshot import snapshot
 from ..snapshot.options import FILES
 from ..swap.swap_snapshots import SwapSnapshots
 from . import shards
 from .conversion import Conversion
-
-try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def from_options(parameters, backup_dir, probe):

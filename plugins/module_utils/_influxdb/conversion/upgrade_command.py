@@ -14,14 +14,10 @@ from ..._errors import FleetError
 from ..._host import links
 from ..._host.error_output import failure_text
 from ..._host.paths import os_path
+from ..._typing import Any, Dict  # noqa: F401
 from ..server import rehearsal
 from ..v2 import settings, store
 from .metadata_conversion import PRIMARY_BUCKET
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 OUTPUTS = (
     "bolt-path",

@@ -10,14 +10,10 @@ __metaclass__ = type
 
 import itertools
 
+from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Tuple  # noqa: F401
 from ..api.query import literal, quote
 from ..api.selection import Selection, within_limits
 from ..api.timestamps import BILLION, parse_time
-
-try:
-    from typing import Any, Callable, Dict, Iterable, Iterator, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 QUERY_LENGTH = 3000
 """Length after which no statement is added to a query. It is sent in the URL, which proxies may truncate."""

@@ -21,12 +21,8 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native, to_
 from ..._errors import FleetError
 from ..._evidence import Remark, sentences_of
 from ..._text import plural
+from ..._typing import Any, Dict, Iterable, List, Set  # noqa: F401
 from .digests import CHANGED, SAME, SETTLED, Outcome  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MAX_LISTED = 100
 """Entries of skipped and of notes; the rest is summarized."""

@@ -17,6 +17,7 @@ __metaclass__ = type
 
 import collections
 
+from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb import (
     COUNTS_ALL_FIELDS,
     EMPTY_NAME_MEANS_ALL,
@@ -32,11 +33,6 @@ from ..api.selection import Selection  # noqa: F401 (read by type comments)
 from ..api.splitter import CURSORS, Splitter
 from ..api.timestamps import parse_time
 from .buckets import FIRST_TIME, first_rows, tag_condition
-
-try:
-    from typing import Any, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MOST_NAMED_FIELDS = 50
 """Limits the length of a statement, which is sent in the URL."""

@@ -29,11 +29,7 @@ import zlib
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ..._errors import FleetError
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 
 # The kinds of values. Each has its own sketch.
 SETTLED = "settled"

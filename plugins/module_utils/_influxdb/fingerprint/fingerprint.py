@@ -23,6 +23,7 @@ from ansible.module_utils.common.text.converters import container_to_text, to_by
 
 from ..._errors import FleetError
 from ..._text import plural
+from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..._version_rules.influxdb import RESTART_HIDES_NAMES
 from ..api.metadata import INTERNAL, read_metadata, read_shards, version_tuple
 from ..api.timestamps import BILLION, LAST_TIME, format_time, parse_time
@@ -35,11 +36,6 @@ from .fingerprint_samples import sample_differences, take_samples, with_checksum
 from .fingerprint_series import compare_series, count_series, expiring_series, take_series
 from .fingerprint_values import read_values, unread_values, unreadable_measurements
 from .metadata_diff import metadata_additions, metadata_differences
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SCHEMA = 1
 LEVELS = ("metadata", "series", "points")

@@ -20,6 +20,7 @@ import functools
 
 from ..._evidence import Remark
 from ..._text import plural
+from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.query import QueryFailed, quote
 from ..api.selection import Selection  # noqa: F401 (read by type comments)
@@ -27,11 +28,6 @@ from ..api.timestamps import format_time, parse_time
 from .buckets import BUCKET, FIRST_TIME, QUERY_LENGTH, batches, bucket_key, describe, expired, selection_of
 from .comparison import Comparison, alternating  # noqa: F401 (read by type comments)
 from .contents import Contents, RepeatedSeries  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 COUNT_PREFIX = "count_"
 """count(*) names each column after its field, with this in front."""

@@ -14,13 +14,9 @@ import json
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._evidence import Remark
+from ..._typing import Any, Dict, Iterator, List  # noqa: F401
 from ..api.timestamps import parse_time
 from .buckets import BUCKET, expired, first_rows, selection_of, tag_condition
-
-try:
-    from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SAMPLED_POINTS = 20
 

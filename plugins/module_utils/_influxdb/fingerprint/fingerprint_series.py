@@ -16,16 +16,12 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._evidence import Remark
+from ..._typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401
 from ..api.index import Index
 from ..api.splitter import Splitter
 from ..api.timestamps import BILLION, DAY, LAST_TIME
 from .buckets import expired, first_rows, selection_of
 from .comparison import Comparison  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 NOT_COUNTED = None
 """In place of the series of a shard group that expires later than a day after the baseline."""

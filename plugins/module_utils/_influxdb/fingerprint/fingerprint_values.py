@@ -22,6 +22,7 @@ import json
 import re
 
 from ..._errors import FleetError
+from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import PADS_FIELDS, RESTART_HIDES_NAMES, UNPADDED_FIELDS
 from ..api.durations import SECONDS
 from ..api.metadata import version_tuple
@@ -33,11 +34,6 @@ from .buckets import bucket_key, describe, selection_of
 from .comparison import unread
 from .contents import Contents  # noqa: F401 (read by type comments)
 from .digests import ACTIVE, RECENT_SECONDS, REWRITTEN, SETTLED, Digests  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 NAME = r'("(?:[^"\\]|\\.)*"|[^\s."]*)'
 RESAMPLING = re.compile(r" RESAMPLE (.*?) BEGIN .*? INTO (?:{0}\.)??(?:{0}\.)?{0} FROM .*time\((\w+)".format(NAME))

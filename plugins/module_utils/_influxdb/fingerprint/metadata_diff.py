@@ -19,12 +19,8 @@ import json
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._evidence import Remark
+from ..._typing import Any, Dict, List, Set, Tuple  # noqa: F401
 from ..api.metadata import masked_destinations
-
-try:
-    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PRIVILEGES = {"NO PRIVILEGES": (), "ALL PRIVILEGES": ("READ", "WRITE")}
 """What the entries of SHOW GRANTS other than READ and WRITE stand for."""

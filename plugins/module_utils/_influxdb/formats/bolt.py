@@ -20,19 +20,7 @@ import io
 import os
 import struct
 
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        BinaryIO,
-        Collection,
-        Iterator,
-        List,
-        Optional,
-        Set,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, BinaryIO, Collection, Iterator, List, Optional, Set, Tuple  # noqa: F401
 
 MAGIC = 0xED0CDAED
 VERSION = 2

@@ -20,25 +20,11 @@ __metaclass__ = type
 import bisect
 import operator
 
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from . import encoding, index, wal
 from .errors import MALFORMED, Damaged
 from .index import ENTRY
 from .tombstones import RANGE
-
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        Callable,
-        Dict,
-        Iterator,
-        List,
-        Optional,
-        Sequence,
-        Set,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 _BY_FIRST_TIME = operator.attrgetter("first")
 _BY_RANK = operator.attrgetter("rank")

@@ -21,12 +21,8 @@ __metaclass__ = type
 
 import struct
 
+from ..._typing import Any, List, Optional, Sequence, Tuple  # noqa: F401
 from .snappy import decompress, varint
-
-try:
-    from typing import Any, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 FLOAT, INTEGER, BOOLEAN, STRING, UNSIGNED = range(5)
 RAW, PACKED, RUN_LENGTH = range(3)

@@ -14,11 +14,7 @@ import zlib
 
 from ..._errors import FleetError
 from ..._host.paths import path_text
-
-try:
-    from typing import Any, Iterator  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Iterator  # noqa: F401
 
 _UNEXPLAINED = (LookupError, OverflowError, struct.error, zlib.error)
 """Errors whose text describes Python's problem, not the file's. The parsers give their own reasons as ValueError."""

@@ -14,12 +14,8 @@ __metaclass__ = type
 
 import zlib
 
+from ..._typing import Any, Dict, List, Set  # noqa: F401
 from . import keys
-
-try:
-    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SPREAD = 16
 """So many pieces are taken at even distances."""

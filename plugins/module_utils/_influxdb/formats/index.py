@@ -21,13 +21,9 @@ __metaclass__ = type
 
 import struct
 
+from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from .encoding import UNSIGNED
 from .keys import SEPARATOR
-
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 KEY_LENGTH = struct.Struct(">H")
 RECORD = struct.Struct(">BH")

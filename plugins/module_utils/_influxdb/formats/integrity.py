@@ -27,15 +27,11 @@ from ..._evidence import Remark
 from ..._host import procfs
 from ..._host.paths import list_dir, path_text, unless_removed
 from ..._runtime.current import runtime
+from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from . import column, keys, series_file, tsm_file, wal
 from .errors import Damaged, parsing
 from .shard import INDEX_DIRECTORY, names
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 TYPE_NAMES = ("float", "integer", "boolean", "string", "unsigned")
 """In the numbering of TSM files."""

@@ -12,10 +12,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
-try:
-    from typing import List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import List, Tuple  # noqa: F401
 
 SEPARATOR = b"#!~#"
 UNESCAPED_COMMA = re.compile(br"(?<!\\),")

@@ -26,12 +26,8 @@ import struct
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError
+from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from .protobuf import BYTES, VARINT, encode, fields, values_of, without_fields
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MAGIC = 0x59590101  # services/snapshotter/service.go, BackupMagicHeader
 LENGTH = struct.Struct(">Q")

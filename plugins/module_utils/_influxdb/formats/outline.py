@@ -15,15 +15,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from . import column, index, keys, long_strings, wal
 from .index import RECORD_BYTES, SEPARATOR_BYTES
 from .shard import Shard
 from .sorting import Cursor
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 REMEMBERED_SERIES = 200000
 """So many series of the WAL are kept in memory at most. Forgetting one only adds a key."""

@@ -13,14 +13,10 @@ __metaclass__ = type
 
 import struct
 
+from ..._typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401
 from . import keys
 from .index import ENTRY, KEY_LENGTH, RECORD_BYTES
 from .tsm_file import CHUNK, FOOTER, HEADER
-
-try:
-    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 REMEMBERED_SERIES = 200000
 """The shards of about so many series are cached."""

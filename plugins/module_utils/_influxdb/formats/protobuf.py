@@ -12,10 +12,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-try:
-    from typing import Any, Container, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Container, Dict, Iterator, List, Tuple  # noqa: F401
 
 # The wire types.
 VARINT, BYTES = 0, 2

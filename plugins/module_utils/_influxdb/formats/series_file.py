@@ -18,11 +18,7 @@ import re
 import struct
 
 from ..._host.paths import list_dir, status
-
-try:
-    from typing import IO, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import IO, Tuple  # noqa: F401
 
 SERIES = "_series"
 """The series file of a database, from 1.5: sparse, rebuilt from the shards if it is missing, and in no backup."""

@@ -21,14 +21,10 @@ import re
 
 from ..._errors import FleetError
 from ..._host.paths import list_dir, matches, path_text, status, unless_removed
+from ..._typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from . import tombstones, tsm_file, wal
 from .errors import Damaged
 from .sorting import Cursor, Sorter, merged
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ATTEMPTS = 50
 """How often the files of a shard are listed again because the server has changed them meanwhile."""

@@ -26,13 +26,9 @@ from ..._host import procfs
 from ..._host.paths import free_space, list_dir, os_path, path_text, status, unreadable
 from ..._host.store import native
 from ..._runtime.current import runtime
+from ..._typing import Any, BinaryIO, Dict, List, Optional, Set, Tuple  # noqa: F401
 from . import bolt
 from .series_file import SERIES, is_compacted
-
-try:
-    from typing import Any, BinaryIO, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DIRECTORY_OPTIONS = {
     "meta_dir": {"type": "path", "default": "/var/lib/influxdb/meta"},

@@ -19,10 +19,7 @@ __metaclass__ = type
 
 import struct
 
-try:
-    from typing import Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Tuple  # noqa: F401
 
 
 def _parse_tag(tag):

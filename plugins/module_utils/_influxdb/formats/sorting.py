@@ -15,11 +15,7 @@ import struct
 import tempfile
 
 from ..._errors import FleetError
-
-try:
-    from typing import IO, Any, Dict, Iterable, Iterator, List, Sequence, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import IO, Any, Dict, Iterable, Iterator, List, Sequence, Tuple  # noqa: F401
 
 MEMORY = 8 << 20
 KEY_OVERHEAD = 200

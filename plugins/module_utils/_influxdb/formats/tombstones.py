@@ -16,12 +16,8 @@ import io
 import struct
 import zlib
 
+from ..._typing import IO, Iterable, Iterator, Tuple  # noqa: F401
 from .errors import parsing
-
-try:
-    from typing import IO, Iterable, Iterator, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SUFFIX = ".tombstone"
 KEY_LENGTH = struct.Struct(">I")

@@ -28,25 +28,11 @@ import os
 import struct
 import zlib
 
+from ..._typing import IO, Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from . import encoding, long_strings
 from .errors import MALFORMED, Damaged, parsing
 from .excerpt import ExcerptBuilder
 from .index import ENTRY, RECORD_BYTES, Parser, times
-
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        IO,
-        Any,
-        Callable,
-        Dict,
-        Iterator,
-        List,
-        Optional,
-        Set,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SUFFIX = ".tsm"
 HEADER = b"\x16\xd1\x16\xd1\x01"

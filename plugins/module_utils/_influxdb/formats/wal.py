@@ -20,14 +20,10 @@ import io
 import os
 import struct
 
+from ..._typing import IO, Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from .errors import MALFORMED, Damaged
 from .snappy import decompress
 from .tombstones import ALL_TIME, RANGE
-
-try:
-    from typing import IO, Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SUFFIX = ".wal"
 HEADER = struct.Struct(">BI")

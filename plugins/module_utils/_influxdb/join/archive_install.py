@@ -23,12 +23,8 @@ from ..._packages.archive import installation, tar_file
 from ..._packages.archive.manager import ArchiveManager, copy_attributes
 from ..._packages.conffiles import read_bytes
 from ..._packages.package_manager import DISPENSABLE
+from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from .service_files import make_parent
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SERVER = "influxd"
 PLACEHOLDER = b"#!/bin/sh\necho 'A join is unfinished. Run it again, or run dbfleet.upgrade.recover.' >&2\nexit 1\n"

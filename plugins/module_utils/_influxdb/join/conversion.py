@@ -33,6 +33,7 @@ from ..._swap.control import SELINUX
 from ..._swap.journal import Store
 from ..._swap.node import SAFE_ID, node_from
 from ..._swap.starting import Starting
+from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..api.node_client import Api
 from ..api.query import literal, quote
 from ..formats import meta_file
@@ -40,11 +41,6 @@ from ..storage.compaction_guard import CompactionGuard
 from ..transfer.state import State
 from . import archive_install, directories, record, service_files
 from .archive_install import is_archive
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SERVER_CONFIG = "server.conf"
 """In the backup directory, the configuration that a rollback gives the server instead of its saved one."""

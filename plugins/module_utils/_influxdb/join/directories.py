@@ -21,11 +21,7 @@ import os
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ..._host import files, links, procfs
-
-try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, Iterator, List, Tuple  # noqa: F401
 
 PARTS = ("meta_dir", "data_dir", "wal_dir", "handoff_dir")
 SAVED = ".dbfleet-oss"

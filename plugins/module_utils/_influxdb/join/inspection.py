@@ -16,14 +16,10 @@ from ..._host.command import run_command
 from ..._host.run_state import disk
 from ..._http.addresses import is_local
 from ..._packages import installed
+from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..formats import meta_file
 from ..metastore import stored_metadata
 from . import archive_install, directories, record
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 CONNECT_TIMEOUT = 5
 COMPACTION_FACTOR = 1.5

@@ -8,12 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from ..observe.observer import InfluxdbObserver
-
-try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 class JoinObserver(InfluxdbObserver):

@@ -30,12 +30,8 @@ import os
 from ..._errors import FleetError
 from ..._host.files import sync_path
 from ..._host.store import read_json, write_json
+from ..._typing import Any, Dict, List  # noqa: F401
 from . import directories
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 NAME = "join.json"
 

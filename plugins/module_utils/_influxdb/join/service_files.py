@@ -24,11 +24,7 @@ import os
 from ..._host import files, links
 from ..._packages.conffiles import has_digest
 from ..._packages.package_manager import LEFT_BESIDE
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, List  # noqa: F401
 
 
 def save(node, package, others, backup):

@@ -12,22 +12,14 @@ import collections
 import json
 import re
 
-try:
-    from urllib.parse import quote
-except ImportError:  # Python 2.7
-    from urllib import quote  # type: ignore[attr-defined, no-redef]
-
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ..._errors import FleetError
 from ..._http import connection
+from ..._stdlib import quote
+from ..._typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import LEGACY_SERVER, SHARD_SPACES, V0_7, V0_7_PREFIX
 from ..api.live import FINISHES, Kind, kind_of
-
-try:
-    from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ARGUMENTS = connection.arguments(8086)
 

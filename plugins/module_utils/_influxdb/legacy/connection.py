@@ -10,22 +10,14 @@ __metaclass__ = type
 
 import json
 
-try:
-    from urllib.parse import urlencode
-except ImportError:  # Python 2.7
-    from urllib import urlencode  # type: ignore[attr-defined, no-redef]
-
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
 from ..._http import connection
 from ..._http.client import StdlibSession, basic_auth
 from ..._http.ready import extract_version
+from ..._stdlib import urlencode
+from ..._typing import Any, Dict, Tuple  # noqa: F401
 from .client import Client, Response
-
-try:
-    from typing import Any, Dict, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def connect(params):

@@ -28,6 +28,7 @@ from ansible.module_utils.common.text.converters import container_to_text, to_by
 from ..._errors import FleetError
 from ..._evidence import Remark
 from ..._text import plural
+from ..._typing import Any, Dict, Iterator, Optional, Set, Tuple  # noqa: F401
 from ..api.timestamps import format_time, parse_time
 from ..fingerprint.comparison import Comparison, alternating, check_options, uncovered, unread
 from ..fingerprint.digests import Digests, outcomes
@@ -37,16 +38,11 @@ from .fingerprint_values import read_values
 from .retention import add_expiry
 from .shard_space import duration
 
-try:
-    from typing import Any, Dict, Iterator, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Bucket = Dict[str, Any]
-    Content = Dict[str, Any]
-    Params = Dict[str, Any]
-    Place = Tuple[str, Optional[int], int, str]  # database, bucket start and end, series; as the digests store it
-    CountsByPlace = Dict[Place, Dict[str, int]]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Bucket = Dict[str, Any]
+Content = Dict[str, Any]
+Params = Dict[str, Any]
+Place = Tuple[str, Optional[int], int, str]  # database, bucket start and end, series; as the digests store it
+CountsByPlace = Dict[Place, Dict[str, int]]
 
 SCHEMA = 1
 LEVELS = ("metadata", "points")

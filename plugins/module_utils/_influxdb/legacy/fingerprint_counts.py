@@ -23,20 +23,16 @@ import re
 from ansible.module_utils.common.text.converters import to_text
 
 from ..._errors import FleetError
+from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import SHARD_SPACES
 from .client import parse_version
 from .info import shards_of
 from .pages import Range, read_tables, within
 from .shard_space import MICROSECONDS, ordered, same_length, space_of_series
 
-try:
-    from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Bucket = Dict[str, Any]  # database, start (None for no limit), exclusive end, and later counts
-    Counts = Dict[str, Dict[str, int]]  # by series and column
-    SeriesSpaces = Dict[str, Dict[str, str]]  # the name of the shard space, by database and series
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Bucket = Dict[str, Any]  # database, start (None for no limit), exclusive end, and later counts
+Counts = Dict[str, Dict[str, int]]  # by series and column
+SeriesSpaces = Dict[str, Dict[str, str]]  # the name of the shard space, by database and series
 
 KEYS = ("time", "sequence_number")
 """The first two columns of every row. They identify it, and are not counted."""

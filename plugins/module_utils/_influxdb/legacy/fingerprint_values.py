@@ -12,17 +12,13 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from ..fingerprint.buckets import batches
 from ..fingerprint.digests import ACTIVE, RECENT_SECONDS, SETTLED
 from .fingerprint_counts import KEYS, SECOND, group_by_space, regexes, split_at_shards
 from .pages import PAGE, Range, read_tables
 
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    Table = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Table = Dict[str, Any]
 
 
 def read_values(client, digests, content, spans, series_spaces):

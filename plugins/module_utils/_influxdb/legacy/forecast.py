@@ -22,15 +22,11 @@ import re
 from ansible.module_utils.common.text.converters import to_text
 
 from ..._host.paths import os_path
+from ..._typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401
 from .fingerprint_counts import SECOND, one_of
 from .leveldb import keys_from
 
-try:
-    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Shard = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Shard = Dict[str, Any]
 
 # The prefixes of the index keys (datastore/leveldb_shard_datastore.go in v0.7.3).
 COLUMN_PREFIX = b"\xff" * 7 + b"\xfe"  # followed by database~series~column

@@ -16,12 +16,8 @@ __metaclass__ = type
 
 import collections
 
+from ..._typing import Any, List  # noqa: F401
 from .fingerprint_counts import SECOND, one_of
-
-try:
-    from typing import Any, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PROBES = 5
 """The most points that are queried for one pair of spaces."""

@@ -10,16 +10,12 @@ __metaclass__ = type
 
 from operator import itemgetter
 
+from ..._typing import Any, Dict, List  # noqa: F401
 from ..._version_rules.influxdb import SHARD_SPACES
 from .client import parse_version, require_legacy
 from .log import MigrationLog, RotatingLog
 from .shard_space import ordered
 from .storage import Storage
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 TERMS = (("shortTerm", "short_term"), ("longTerm", "long_term"))
 """Maps 0.7's two fixed shard types to the names of their replacement spaces in the vendor's guide."""

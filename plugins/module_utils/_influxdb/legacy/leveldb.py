@@ -28,13 +28,9 @@ import os
 import struct
 
 from ..._host.paths import list_dir
+from ..._typing import Any, Callable, Iterator, List, Optional, Tuple  # noqa: F401
 from ..formats import snappy
 from ..formats.errors import parsing
-
-try:
-    from typing import Any, Callable, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ATTEMPTS = 5
 

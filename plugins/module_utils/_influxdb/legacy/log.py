@@ -26,12 +26,8 @@ import re
 from ansible.module_utils.common.text.converters import to_text
 
 from ..._host.paths import list_dir, os_path, status, unreadable
+from ..._typing import Dict, List, Optional, Set  # noqa: F401
 from .storage import MARKER, OLD
-
-try:
-    from typing import Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LINE = re.compile(r"^\[[^\]]+\] \[(?P<level>[A-Z]+)\] \((?P<source>\S+)\) (?P<text>.*)$")
 MIGRATOR = "migration.(*DataMigrator)"

@@ -24,13 +24,9 @@ from ..._host import links
 from ..._host.files import remove_entry
 from ..._host.paths import list_dir, os_path, path_text
 from ..._text import plural
+from ..._typing import Any, Dict, List  # noqa: F401
 from .log import RotatingLog
 from .storage import OLD, Storage, describe_shard, file_sizes
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ASIDE_SUFFIX = ".migrated"
 SHOWN = 5

@@ -24,6 +24,7 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 from ..._errors import FleetError, name_list
 from ..._host.progress import speed
 from ..._text import byte_size, plural
+from ..._typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401
 from ..._version_rules.influxdb import MIGRATING_VERSIONS, V0_7
 from .client import ARGUMENTS, STILL_0_7, parse_version
 from .forecast import LEAD, Series, expected_errors, read_indexes  # noqa: F401 (read by type comments)
@@ -31,11 +32,6 @@ from .log import RotatingLog
 from .old_points import read_points
 from .placement import AGAIN, Placement, catch_all_warnings
 from .storage import STORAGE_ARGUMENTS, Storage
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 OPTIONS = dict(
     dict(ARGUMENTS, **STORAGE_ARGUMENTS),

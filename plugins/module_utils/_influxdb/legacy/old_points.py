@@ -18,14 +18,10 @@ import struct
 from ansible.module_utils.common.text.converters import to_text
 
 from ..._host.paths import os_path
+from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401
 from . import leveldb
 from .fingerprint_counts import SECOND
 from .forecast import COLUMN_PREFIX, SERIES_PREFIX, UNMIGRATABLE, Series
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 TIME = struct.Struct(">Q")
 EPOCH = 1 << 63

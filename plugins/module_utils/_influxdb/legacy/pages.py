@@ -14,12 +14,9 @@ __metaclass__ = type
 
 import collections
 
-try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
+from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 
-    Table = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Table = Dict[str, Any]
 
 PAGE = 20000
 """The most rows of one series in one response."""

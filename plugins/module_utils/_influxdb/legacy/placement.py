@@ -22,15 +22,11 @@ import time
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError, name_list
+from ..._typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401
 from .forecast import Series  # noqa: F401 (read by type comments)
 from .hidden_points import Point, is_returned, probes
 from .shard_regex import EVERYTHING, matches, shape
 from .shard_space import FOREVER, expires_within, of_database, ordered, same_length, shard_end
-
-try:
-    from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 AGAIN = "remove the MIGRATED files of these shards and run again, which restores the old values that were deleted or overwritten since"
 

@@ -10,17 +10,13 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import container_to_text
 
+from ..._typing import Any, Dict, List  # noqa: F401
 from .fingerprint_counts import SECOND, shard_spaces
 from .info import shards_of
 from .shard_space import FOREVER, duration, space_of_series
 
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    Bucket = Dict[str, Any]
-    Shard = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Bucket = Dict[str, Any]
+Shard = Dict[str, Any]
 
 
 def add_expiry(client, buckets):

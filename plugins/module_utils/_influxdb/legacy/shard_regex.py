@@ -23,13 +23,9 @@ import re
 from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._errors import FleetError
+from ..._typing import Callable, FrozenSet, List, Optional, Set  # noqa: F401
 
-try:
-    from typing import Callable, FrozenSet, List, Optional, Set  # noqa: F401 (read by type comments)
-
-    Characters = Optional[FrozenSet[int]]  # code points, or None for any character
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Characters = Optional[FrozenSet[int]]  # code points, or None for any character
 
 UNSUPPORTED_IN_GO = re.compile(r"\(\?(?:[=!(#]|<[=!]|P=)|\\[1-9Z]")
 """Look-arounds, conditionals, comments and backreferences, which Python supports and Go does not."""

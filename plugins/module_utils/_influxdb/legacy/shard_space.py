@@ -29,18 +29,14 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._errors import FleetError, name_list
 from ..._text import plural
+from ..._typing import Any, Callable, Dict, List, Optional, Tuple, Union  # noqa: F401
 from ..._version_rules.influxdb import CHANGES_SHARD_SPACES, SHARD_SPACES
 from .client import parse_version, require_legacy, segment
 from .shard_regex import EVERYTHING, check_regex, parts_of, query_regex, relation, shape
 
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple, Union  # noqa: F401 (read by type comments)
-
-    Finding = Dict[str, Any]
-    Space = Dict[str, Any]  # with the module's field names
-    SpacesByDatabase = Dict[str, Space]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Finding = Dict[str, Any]
+Space = Dict[str, Any]  # with the module's field names
+SpacesByDatabase = Dict[str, Space]
 
 NAMES = (
     ("name", "name"),

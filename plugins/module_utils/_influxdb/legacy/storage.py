@@ -24,11 +24,7 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
 from ..._host.paths import free_space, list_dir, os_path, path_text, status, unreadable
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 
 STORAGE_ARGUMENTS = {
     "data_dir": {"type": "path", "default": "/opt/influxdb/shared/data"},

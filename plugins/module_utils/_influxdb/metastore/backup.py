@@ -29,27 +29,13 @@ from ..._errors import FleetError
 from ..._host.files import digest_of, remove_entry, sync_tree
 from ..._host.paths import list_dir, os_path, path_text
 from ..._host.store import make_dir, read_json, write_json
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..formats.meta_file import content_of, counts, differing_parts, load, metastore_in, parse, shards_of
 from ..formats.shards import CLIENT_FILE
 from ..storage.backup import MARKER, execute, expected_shards
 from .completeness import differences, named_on_disk, shards_on_disk, unknown_on_disk, unknown_to_backup
 from .effects import is_blank
 from .process import users_of
-
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        Callable,
-        Dict,
-        Iterator,
-        List,
-        Optional,
-        Sequence,
-        Set,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 RAFT = "raft.db"
 """The metastore of 0.10 and 0.11."""

@@ -23,20 +23,16 @@ from ansible.module_utils.common.text.converters import container_to_text, to_na
 
 from ..._errors import FleetError
 from ..._host.paths import list_dir, path_text
+from ..._typing import Any, Dict, Iterator, List, Sequence, Set, Tuple  # noqa: F401
 from ..api.durations import NANOSECONDS
 from ..api.metadata import INTERNAL, masked_destinations
 from ..formats.meta_file import shards_of
 from ..formats.shards import subdirectories
 
-try:
-    from typing import Any, Dict, Iterator, List, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Shard = Tuple[str, str, int]
-    """Database, policy and shard id."""
-    Facts = Dict[Tuple[str, ...], Dict[str, Any]]
-    """The properties of each object, by its kind and names."""
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Shard = Tuple[str, str, int]
+"""Database, policy and shard id."""
+Facts = Dict[Tuple[str, ...], Dict[str, Any]]
+"""The properties of each object, by its kind and names."""
 
 # How Go writes a duration (time.Duration.String).
 DURATION = re.compile(r"^-?(?:\d+(?:\.\d+)?(?:h|ms|m|s|us|\xb5s|ns))+$")

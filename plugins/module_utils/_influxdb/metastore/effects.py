@@ -19,20 +19,16 @@ import collections
 
 from ansible.module_utils.common.text.converters import container_to_text
 
+from ..._typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.timestamps import BILLION
 from ..formats.meta_file import parse_metastore, password_hashes, shards_of
 from .completeness import object_name, shard_name
 from .stored_metadata import to_api_metadata
 
-try:
-    from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Shard = Tuple[str, str, int]
-    Key = Tuple[str, ...]
-    """The kind and the names of an object."""
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Shard = Tuple[str, str, int]
+Key = Tuple[str, ...]
+"""The kind and the names of an object."""
 
 Disk = collections.namedtuple("Disk", ["shards", "is_guessed", "dropped"])
 """The shards that have files, whether nobody has confirmed their directory, and those that a restore has hidden."""

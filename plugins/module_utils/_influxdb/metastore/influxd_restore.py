@@ -17,14 +17,10 @@ import tempfile
 from ..._errors import FleetError
 from ..._host import files
 from ..._host.paths import path_text
+from ..._typing import Any, Callable, Dict, Iterator, Tuple  # noqa: F401
 from ..formats.meta_file import as_backup, content_of, differing_parts, load
 from ..storage.backup import execute
 from .backup import META_DB, RAFT
-
-try:
-    from typing import Any, Callable, Dict, Iterator, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 @contextlib.contextmanager

@@ -21,11 +21,7 @@ from ..._host import duplicates, files
 from ..._host.paths import path_text
 from ..._host.store import make_dir, read_json, write_json
 from ..._swap.places import next_further
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict  # noqa: F401
 
 CHANGING = "changing"
 RESTORED = "restored"

@@ -21,11 +21,7 @@ from ..._errors import FleetError
 from ..._host import procfs
 from ..._host.job import Lock
 from ..._host.paths import path_text
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, List, Optional  # noqa: F401
 
 VARIABLE = "INFLUXDB_META_DIR"
 OTHER_COMMANDS = ("backup", "config", "help", "upgrade", "version")

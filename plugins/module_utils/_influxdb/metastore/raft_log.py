@@ -18,14 +18,10 @@ import struct
 
 from ..._errors import FleetError
 from ..._host.paths import matches, path_text
+from ..._typing import Any, Dict  # noqa: F401
 from ..formats import bolt
 from ..formats.meta_file import content_of
 from ..formats.protobuf import encode
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LOGS = b"logs"
 INDEX = struct.Struct(">Q")

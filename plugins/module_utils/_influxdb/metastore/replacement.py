@@ -27,6 +27,7 @@ from ..._errors import FleetError, name_list
 from ..._host import files, links
 from ..._host.paths import os_path, path_text
 from ..._host.store import make_dir, read_json, write_json
+from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..formats.meta_file import content_of, load, parse_metastore, shards_of, with_highest_ids
 from .backup import META_DB, RAFT
@@ -37,12 +38,7 @@ from .original import KEEP_SUFFIX, OriginalCopy, refuse_nested
 from .process import refuse_running
 from .source import Source  # noqa: F401 (read by type comments)
 
-try:
-    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Shard = Tuple[str, str, int]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Shard = Tuple[str, str, int]
 
 NEW_FILE_MODE = 0o644
 """As the server creates meta.db."""

@@ -19,6 +19,7 @@ from ..._errors import FleetError, name_list
 from ..._host import files, links
 from ..._host.files import digest_of
 from ..._host.paths import matches, os_path, path_text
+from ..._typing import Any, Callable, Dict, Optional  # noqa: F401
 from ..formats.meta_file import content_of, differing_parts, load
 from .backup import META_DB, NODE_JSON, RAFT
 from .effects import is_blank
@@ -27,11 +28,6 @@ from .original import CHANGING, KEEP_SUFFIX, RESTORED, OriginalCopy, refuse_nest
 from .process import refuse_running
 from .raft_log import TAKE_ANOTHER, refuse_other_state
 from .source import LEGACY_NAME, Source  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 class Restore(object):

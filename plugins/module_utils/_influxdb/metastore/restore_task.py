@@ -16,6 +16,7 @@ import os
 from ..._errors import FleetError, name_list, problem_of
 from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
+from ..._typing import Any, Callable, Dict, Optional  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..formats.meta_file import counts, shards_of
 from .backup import META_DB, RAFT, refuse_other_host
@@ -24,11 +25,6 @@ from .process import refuse_running
 from .replacement import SET_DATA_DIR, Replacement, drop_shards_setting
 from .restore import Restore, refuse_cluster
 from .source import Source, find_source  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PENDING = ("no-backup", "metastore-stale")
 """The refusals that the earlier tasks of a playbook remove, but not in check mode."""

@@ -19,15 +19,11 @@ import re
 from ..._errors import FleetError, name_list
 from ..._host.paths import list_dir, os_path, path_text
 from ..._host.store import read_json
+from ..._typing import Any, Dict, Optional  # noqa: F401
 from ..formats.meta_file import content_of, metastore_in, parse, parse_metastore
 from ..storage.backup import MARKER, portable_metastore
 from .backup import META_DB
 from .original import FORMER
-
-try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LEGACY_NAME = re.compile(r"^meta\.\d+$")
 PORTABLE_SUFFIX = ".meta"

@@ -8,13 +8,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._typing import Any, Dict, List  # noqa: F401
 from ..api.metadata import WRITE_LIMITS, masked_destinations
 from ..api.timestamps import BILLION
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def to_api_metadata(stored):

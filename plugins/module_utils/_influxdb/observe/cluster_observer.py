@@ -14,16 +14,12 @@ import re
 from ..._evidence import not_checked
 from ..._service import rule
 from ..._service.observer import digest
+from ..._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb import REPORTS_SETTINGS
 from ..api.metadata import INTERNAL
 from ..api.node_client import Api
 from ..api.query import repeated
 from .observer import InfluxdbObserver
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 KNOWN_SHARDS = 100
 """The number of shards by which a cluster is recognized after the change."""

@@ -21,13 +21,9 @@ import os
 
 from ..._errors import FleetError
 from ..._host.paths import path_text
+from ..._typing import Dict, Iterator, List, Set, Tuple  # noqa: F401
 from ..formats.protobuf import fields, last_values
 from ..storage.field_index import FIELD, INDEX, MAGIC, NAME, TYPE, content, log_entries
-
-try:
-    from typing import Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Field = collections.namedtuple("Field", ["measurement", "name"])
 

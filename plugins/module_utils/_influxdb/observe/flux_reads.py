@@ -26,6 +26,7 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 from ..._errors import FleetError, name_list, problem_of
 from ..._runtime.current import runtime
 from ..._service import answers
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Sequence  # noqa: F401
 from ..api.query import quote
 from ..api.timestamps import format_time, parse_time
 from ..storage import field_index
@@ -35,12 +36,7 @@ from ..v2.flux import literal
 from . import field_choice
 from .reads import OWN_DATABASES, InfluxdbReads, has_expired, series_name, value_digest
 
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Sequence  # noqa: F401 (read by type comments)
-
-    Request = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Request = Dict[str, Any]
 
 MAX_BUCKETS = 6
 """Of those that InfluxQL reaches, and as many of the others."""

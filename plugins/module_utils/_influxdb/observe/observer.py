@@ -27,6 +27,7 @@ from ..._host.command import run_command
 from ..._runtime.current import runtime
 from ..._service import rule
 from ..._service.observer import Observer
+from ..._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb import EXPLAIN, META_DB, POLICY_WRITE_LIMITS, REPORTS_SETTINGS
 from ..api.metadata import version_tuple
 from ..api.node_client import Api
@@ -35,11 +36,6 @@ from ..server import rehearsal, settings
 from ..verify import catalog
 from . import policies, scheduled
 from .reads import InfluxdbReads
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 START_SECONDS = 60
 START_SCRIPT = "influxd-systemd-start.sh"

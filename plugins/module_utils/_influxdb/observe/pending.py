@@ -27,17 +27,13 @@ from ..._host.paths import list_dir
 from ..._runtime.current import runtime
 from ..._service import rule
 from ..._service.observer import concealed
+from ..._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from ..._version_rules.influxdb import REPORTS_SETTINGS
 from ..formats.shard import present
 from ..server import settings
 from ..v2 import settings as v2_settings
 from .cluster_observer import MixedClusterApi
 from .observer import InfluxdbObserver
-
-try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MATTERS = re.compile(
     r"shared-secret$|^\[meta\] .*auth-enabled$|^\[tls\] |^\[\[.* (database|retention-policy|templates)$"

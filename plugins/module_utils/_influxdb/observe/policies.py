@@ -12,14 +12,10 @@ import collections
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ..._typing import Any, Dict, List  # noqa: F401
 from ..api.metadata import WRITE_LIMITS
 from ..api.query import QueryFailed, quote
 from ..metastore.completeness import nanoseconds
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PREFIX = "retention policy "
 """Begins the name of a setting that clients change by query."""

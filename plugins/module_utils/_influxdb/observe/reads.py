@@ -28,18 +28,14 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 from ..._errors import FleetError
 from ..._service import answers
 from ..._service.observer import digest
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Sequence  # noqa: F401
 from ..._version_rules.influxdb import FIRST_READ_ACROSS_SHARDS, RESTART_HIDES_NAMES
 from ..api.metadata import INTERNAL
 from ..api.query import UNQUOTABLE, QueryFailed, literal, quote
 from ..api.timestamps import BILLION, format_time, parse_time
 from .shard_activity import ShardFiles
 
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Sequence  # noqa: F401 (read by type comments)
-
-    Request = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Request = Dict[str, Any]
 
 MAX_GROUPS = 6
 MAX_SERIES = 24

@@ -13,15 +13,11 @@ import re
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._service.rule import RUNS
+from ..._typing import Any, Dict, List, Tuple  # noqa: F401
 from ..._version_rules.influxdb import SUBSCRIPTION_STATISTICS
 from ..api.live import EMPTY_TIME
 from ..api.query import QueryFailed
 from ..server.settings import query_name
-
-try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SELECT = re.compile(u" BEGIN (SELECT .*) END$", re.DOTALL)
 NOT_STARTED = "not started"

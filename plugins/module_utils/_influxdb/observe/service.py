@@ -11,14 +11,10 @@ __metaclass__ = type
 from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._service import rule
+from ..._typing import Any, Dict, List  # noqa: F401
 from ..api import writers
 from ..api.rounding import rounding
 from ..server import settings
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def observe(client, databases):

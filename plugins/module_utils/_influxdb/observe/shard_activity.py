@@ -19,12 +19,8 @@ import collections
 import io
 import os
 
+from ..._typing import Dict, List, Optional  # noqa: F401
 from ..formats import wal
-
-try:
-    from typing import Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 TSM = ".tsm"
 TOMBSTONE = ".tombstone"

@@ -24,14 +24,10 @@ import itertools
 import time
 
 from ..._errors import FleetError, problem_of
+from ..._typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401
 from .job import Job, Key, may_overlap  # noqa: F401 (Job and Key are read by type comments)
 from .losses import NO_SHARD, Loss, Losses  # noqa: F401 (Loss and Losses are read by type comments)
 from .outages import Account, Gap  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 TIME_LIMIT = 600
 """Seconds for the runs of one node, after the wait for its writers."""

@@ -19,6 +19,7 @@ from ..._errors import FleetError
 from ..._host.job import Lock
 from ..._host.paths import os_path
 from ..._host.store import read_json
+from ..._typing import Any, Callable, Dict  # noqa: F401
 from ..api import node_client
 from ..api.timestamps import BILLION, parse_time
 from .backfill import OFFSET_WAIT, TIME_LIMIT, Backfill, Policy
@@ -28,11 +29,6 @@ from .outages import Account, Ledger
 from .task_runs import task_jobs
 from .tasks import TaskServer
 from .worker import run_detached
-
-try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LOCK = "catch_up.lock"
 REQUEST_LIFETIME = 24 * 3600

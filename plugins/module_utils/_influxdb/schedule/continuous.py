@@ -25,6 +25,7 @@ import time
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError, problem_of
+from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import IDLE_CQ_STATISTICS
 from ..api.live import QUOTED
 from ..api.query import quote
@@ -34,11 +35,6 @@ from . import measurements
 from .job import Job, Key, Place, TimeRange, collect
 from .outages import Account  # noqa: F401 (read by type comments)
 from .timetable import duration
-
-try:
-    from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DEFINITION = re.compile(
     r"(?: RESAMPLE(?: EVERY (?P<every>\w+))?(?: FOR (?P<span>\w+))?)? BEGIN (?P<select>SELECT .*) END$", re.DOTALL

@@ -23,14 +23,10 @@ from ..._errors import FleetError
 from ..._host.command import PATH
 from ..._host.job import monotonic
 from ..._runtime.host import Limits
+from ..._typing import Any, Callable, Dict, List, Set  # noqa: F401
 from ..server import rehearsal
 from ..v2 import settings
 from .tasks import TaskServer
-
-try:
-    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 START_SECONDS = 60
 LIFETIME = 300

@@ -17,11 +17,7 @@ import re
 import socket
 
 from ..._runtime.current import runtime
-
-try:
-    from typing import Callable, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Callable, List  # noqa: F401
 
 ADDED_RANGES = (
     "0.0.0.0/8",

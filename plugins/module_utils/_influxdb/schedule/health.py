@@ -24,13 +24,9 @@ from ..._errors import FleetError, name_list, problem_of
 from ..._evidence import not_checked
 from ..._service.observer import digest
 from ..._service.rule import RUNS
+from ..._typing import Any, Callable, Dict, List, Optional, Sequence  # noqa: F401
 from .forecast import Candidate
 from .tasks import Run, Task, TaskServer, active_tasks  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Sequence  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 FAILS = "fails: "
 NO_RUN_YET = "it had not run again when the service was compared"

@@ -15,11 +15,7 @@ import re
 from ansible.module_utils.common.text.converters import to_text
 
 from ..._errors import FleetError
-
-try:
-    from typing import Any, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401
 
 MAX_VALUES = 250000
 """The values of one run are compared in the memory of the database's host."""

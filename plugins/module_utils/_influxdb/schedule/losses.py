@@ -24,16 +24,12 @@ from ..._errors import FleetError, problem_of
 from ..._host.files import remove_file
 from ..._host.paths import matches, os_path, path_text, status, unless_removed
 from ..._host.store import read_json
+from ..._typing import Any, Dict, List, Set  # noqa: F401
 from ..api.timestamps import BILLION, parse_time
 from ..formats import shard, tombstones, tsm_file, wal
 from ..storage import delete_log
 from ..storage.delete_log import Delete  # noqa: F401 (read by type comments)
 from .job import Job, Place, may_have  # noqa: F401 (Job and Place are read by type comments)
-
-try:
-    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SNAPSHOTS = os.path.join("backup", "*", "snapshots", "*")
 DELETE_LOG = os.path.join("activity", delete_log.NAME)

@@ -19,13 +19,9 @@ import re
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
+from ..._typing import Any, Dict, List, Set  # noqa: F401
 from ..api.query import quote
 from .job import TOO_LARGE
-
-try:
-    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MAX_MEASUREMENTS = 10000
 NUMBERS = frozenset(("float", "integer", "unsigned", None))

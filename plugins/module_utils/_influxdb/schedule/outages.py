@@ -25,13 +25,9 @@ from ..._evidence import not_checked
 from ..._host import latest
 from ..._host.store import read_json, write_json
 from ..._product_names import INFLUXDB
+from ..._typing import Any, Dict, List  # noqa: F401
 from .job import Job  # noqa: F401 (read by type comments)
 from .tasks import rfc3339
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 NAME = "catch_up.json"
 FORMAT = 1

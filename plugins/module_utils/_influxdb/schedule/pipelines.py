@@ -19,14 +19,10 @@ __metaclass__ = type
 import collections
 
 from ..._errors import FleetError
+from ..._typing import Any, Dict, List, Set, Tuple  # noqa: F401
 from .script import WRITERS, Script, arguments_of, called, key_of, nodes_of  # noqa: F401 (read by type comments)
 from .strings import pattern_of
 from .timetable import duration
-
-try:
-    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ROW_STEPS = ("drop", "filter", "group", "map", "set", "toBool", "toFloat", "toInt", "toString", "toUInt")
 AGGREGATES = ("count", "first", "last", "max", "mean", "median", "min", "spread", "stddev", "sum")

@@ -15,10 +15,7 @@ __metaclass__ = type
 
 import copy
 
-try:
-    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
 
 MONITOR = "influxdata/influxdb/monitor"
 QUIET = frozenset(

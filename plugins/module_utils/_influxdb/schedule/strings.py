@@ -13,12 +13,8 @@ __metaclass__ = type
 
 import re
 
+from ..._typing import Any, Dict, List  # noqa: F401
 from .script import Script, arguments_of, key_of, nodes_of  # noqa: F401 (Script is read by type comments)
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ANY = ".*"
 MAX_DEPTH = 4

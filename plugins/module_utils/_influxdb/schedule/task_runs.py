@@ -16,6 +16,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._errors import FleetError, problem_of
+from ..._typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401
 from ..v2.flux import literal
 from ..v2.store import POLICY
 from .backfill import SCHEDULER_LAG, Policy  # noqa: F401 (Policy is read by type comments)
@@ -25,11 +26,6 @@ from .pipelines import Pipeline, Target, fills_own_gaps, pipelines_of, targets_o
 from .script import MONITORING
 from .strings import ANY, matches
 from .tasks import Organization, Task, TaskServer, rfc3339  # noqa: F401 (the classes are read by type comments)
-
-try:
-    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 STORED = u'from(bucketID: "{0}") |> range(start: {1}, stop: {2}) |> filter(fn: (r) => {3})'
 POINT_COLUMNS = ("_measurement", "_field", "_time", "_value")

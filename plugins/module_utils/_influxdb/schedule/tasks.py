@@ -17,16 +17,13 @@ import csv
 import json
 import socket
 
-try:
-    from http.client import HTTPException
-except ImportError:  # Python 2.7
-    from httplib import HTTPException  # type: ignore[import-not-found, no-redef]
-
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError
 from ..._host.procfs import mask_logins
 from ..._host.store import native
+from ..._stdlib import HTTPException
+from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api import live
 from ..api.timestamps import BILLION, format_time, parse_time
 from ..v2 import store
@@ -35,11 +32,6 @@ from ..v2.running_tasks import unfinished_runs
 from . import timetable
 from .job import TOO_LARGE
 from .script import Script
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 CHECKS = ("threshold", "deadman", "custom")
 RULES = ("http", "slack", "pagerduty", "telegram")

@@ -12,12 +12,8 @@ import re
 import time
 
 from ..._errors import FleetError
+from ..._typing import List, Sequence, Set, Union  # noqa: F401
 from ..api.durations import SECONDS
-
-try:
-    from typing import List, Sequence, Set, Union  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DURATION_PART = re.compile(r"(\d+)(mo|ms|[a-z])")
 YEAR_ONE = -62135596800

@@ -19,11 +19,7 @@ import select
 from ..._errors import FleetError, error_in, problem_of
 from ..._host.job import detach
 from ..._host.store import native
-
-try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Callable, Dict  # noqa: F401
 
 READ_SIZE = 1 << 16
 

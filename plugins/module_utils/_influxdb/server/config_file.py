@@ -22,11 +22,7 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError
 from ..._host.paths import path_text
 from ..._limits import CONFIGURATION
-
-try:
-    from typing import Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Dict, List  # noqa: F401
 
 Table = collections.namedtuple("Table", ["section", "values"])
 """A section of a configuration with its values by key. The section of the top level is ""."""

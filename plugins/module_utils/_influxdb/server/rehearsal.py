@@ -35,12 +35,8 @@ from ..._host.procfs import read_text
 from ..._http.ready import STARTING, Probe
 from ..._runtime.current import runtime
 from ..._runtime.host import Limits
+from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from . import settings
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SERVER_ARGUMENTS = {
     "program": {"type": "path", "default": "/usr/bin/influxd"},

@@ -21,13 +21,9 @@ import re
 from ..._host.paths import list_dir
 from ..._host.procfs import read_text
 from ..._host.store import read_json
+from ..._typing import Any, Dict, List, Tuple  # noqa: F401
 from .config_file import tables
 from .settings import DIRECTORIES
-
-try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 VARIABLE = re.compile(r"""^[^#\n]*?\b(INFLUXDB_\w+)=["']?([^\s"']*)""", re.MULTILINE)
 

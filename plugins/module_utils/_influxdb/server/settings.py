@@ -22,13 +22,9 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._errors import FleetError
 from ..._service import listeners, rule
+from ..._typing import Any, Dict, Iterable, List  # noqa: F401
 from .config_file import read_text, tables
 from .units import nanoseconds, size_in_bytes
-
-try:
-    from typing import Any, Dict, Iterable, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DIRECTORIES = {
     "INFLUXDB_META_DIR": "/var/lib/influxdb/meta",

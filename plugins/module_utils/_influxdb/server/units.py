@@ -15,12 +15,8 @@ __metaclass__ = type
 
 import re
 
+from ..._typing import Optional  # noqa: F401
 from ..api.durations import NANOSECONDS
-
-try:
-    from typing import Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 _DURATION_PART = re.compile(u"(\\d+(?:\\.\\d+)?)(ns|us|\u00b5s|ms|s|m|h)")
 _SIZE = re.compile(r"([+-]?(?:\d+\.?\d*|\.\d+))\s*((?:[kmgtpe]i?)?b?)$")

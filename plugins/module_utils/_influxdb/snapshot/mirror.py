@@ -28,12 +28,8 @@ from ..._errors import FleetError
 from ..._host import links
 from ..._host.files import remove_entry
 from ..._host.paths import free_space, list_dir, path_text, unless_removed
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 from ..formats import tombstones, tsm_file, wal
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 IMMUTABLE = (tsm_file.SUFFIX, ".tsi")
 IGNORED = (".tmp", ".compacting", ".initializing", "lost+found")

@@ -13,14 +13,10 @@ import os
 from ..._errors import FleetError
 from ..._host.paths import path_text
 from ..._swap.places import LOST_AND_FOUND, Place, with_further
+from ..._typing import Dict, List, Set  # noqa: F401
 from . import placement
 from .mirror import SHARD_DEPTH
 from .options import FILES
-
-try:
-    from typing import Dict, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def places(dirs):

@@ -21,13 +21,9 @@ import os
 from ..._host.mounts import Mounts
 from ..._host.paths import free_space, path_text, unless_removed
 from ..._runtime.current import runtime
+from ..._typing import Any, Dict, Iterator, Optional  # noqa: F401
 from ..v2.queues import with_queues
 from .mirror import IMMUTABLE, RESERVE, STAT_BLOCK_BYTES
-
-try:
-    from typing import Any, Dict, Iterator, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SNAPSHOTS_SUFFIX = ".dbfleet-snapshots"
 

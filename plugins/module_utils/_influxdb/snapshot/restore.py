@@ -28,16 +28,12 @@ from ..._host.paths import free_space, os_path, path_text
 from ..._host.store import read_json, write_json
 from ..._swap.data import DataChange
 from ..._swap.places import free_suffix, require_mounted
+from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..formats import integrity, tsm_file
 from ..formats.errors import Damaged
 from ..v2 import queues
 from . import parts, placement, snapshot
 from .mirror import RESERVE, Mirror
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PROGRESS_FILE = "restore.json"
 """Has the stage as "done", the "suffix" of what is moved aside, the "mounts" that hold the data, and the number of the

@@ -27,17 +27,13 @@ from ..._host import links
 from ..._host.files import remove_entry
 from ..._host.paths import list_dir, os_path, path_text, unless_removed
 from ..._host.store import make_dir, read_json, write_json
+from ..._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..api.timestamps import BILLION, format_time
 from ..formats import integrity, tombstones, tsm_file, wal
 from ..v2 import queues
 from . import placement
 from .mirror import MTIME_TOLERANCE, Mirror
 from .options import FILES
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 FORMAT = 1
 MANIFEST = "manifest.json"

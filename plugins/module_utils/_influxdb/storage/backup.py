@@ -33,18 +33,14 @@ from ..._host.error_output import failure_text
 from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
 from ..._host.store import native, replace, write_json
+from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..formats.meta_file import content_of, load, only_database, parse_metastore, shards_of
 from ..formats.protobuf import BYTES, encode, fields, last_values
 from ..formats.shard import present
 from . import tar_archive
 
-try:
-    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Shard = Tuple[str, str, int]
-    """Database, policy and shard id."""
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Shard = Tuple[str, str, int]
+"""Database, policy and shard id."""
 
 KINDS = ("metadata", "portable", "legacy", "none")
 MARKER = "verified.json"

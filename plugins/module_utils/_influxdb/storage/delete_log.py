@@ -29,14 +29,10 @@ from ..._errors import FleetError
 from ..._host.job import wait_until
 from ..._host.paths import os_path, path_text, status, unless_removed
 from ..._host.store import native
+from ..._typing import Any, Dict, Set  # noqa: F401
 from ..formats import keys, shard, tombstones, wal
 from ..formats.errors import parsing
 from ..formats.snappy import decompress
-
-try:
-    from typing import Any, Dict, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 NAME = "deletes.jsonl"
 LIFETIME = 3600

@@ -18,12 +18,8 @@ import struct
 
 from ..._errors import FleetError
 from ..._host.paths import list_dir, move_aside, path_text, unless_removed
+from ..._typing import List  # noqa: F401
 from ..formats.shard import find
-
-try:
-    from typing import List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 INDEX = "fields.idx"
 LOG = "fields.idxl"

@@ -22,15 +22,10 @@ import os
 from ..._host import files, links
 from ..._host.error_output import failure_text
 from ..._host.paths import list_dir, move_aside, os_path, path_text
+from ..._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from ..._version_rules.influxdb import BUILDS_TSI1, COMPACTS_SERIES_FILES, FIELD_INDEX_LOG, SERVER_REBUILDS_TSI1, TABLE
 from ..formats.series_file import SERIES, is_compacted
 from . import field_index
-
-try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
 
 INDEX = "index"
 

@@ -31,12 +31,8 @@ from ..._host.error_output import failure_text
 from ..._host.paths import free_space, list_dir, move_aside, os_path, path_text
 from ..._host.store import make_dir, read_json, write_json
 from ..._text import plural
+from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..formats.shards import file_format, subdirectories
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 KEPT = ".dbfleet-b1"
 TEMPORARY = ".tsm"

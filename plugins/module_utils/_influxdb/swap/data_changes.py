@@ -21,6 +21,7 @@ from ..._errors import FleetError
 from ..._host.paths import move_aside, os_path, path_text
 from ..._swap.data import DataChange
 from ..._text import plural
+from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..formats.meta_file import content_of, load, metastore_in, parse_metastore, shards_of
 from ..metastore.backup import META_DB, RAFT
 from ..metastore.completeness import shards_on_disk
@@ -28,11 +29,6 @@ from ..metastore.effects import Disk, Effects, is_blank, is_foreign
 from ..metastore.restore import Restore, refuse_cluster, refuse_stale
 from ..metastore.source import Source
 from ..storage.shard_conversion import Conversion
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 RESTORE_LIMIT = 300
 """Timeout in seconds for influxd restore, which normally takes under a second."""

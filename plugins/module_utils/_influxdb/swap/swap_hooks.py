@@ -25,17 +25,13 @@ from ..._host.paths import os_path
 from ..._release import FORM
 from ..._swap.backup import Backup
 from ..._swap.hooks import Hooks
+from ..._typing import Any, Callable, Dict, Tuple  # noqa: F401
 from ..._version_rules.influxdb import COMPACTS_SERIES_FILES
 from ..formats import shard
 from ..storage import field_index
 from ..storage.compaction_guard import CompactionGuard
 from ..storage.reindex import Reindex
 from ..v2.running_tasks import await_pause, is_bolt_file
-
-try:
-    from typing import Any, Callable, Dict, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 TASK_PATIENCE = 30
 """Seconds to wait for a pause between task runs. The server still serves."""

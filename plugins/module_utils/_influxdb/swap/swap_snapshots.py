@@ -26,16 +26,12 @@ from ..._evidence import sentences_of
 from ..._host.files import remove_entry, sync_tree
 from ..._host.store import read_json
 from ..._swap.data import DataChange, Snapshots  # noqa: F401 (read by type comments)
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from ..formats import integrity
 from ..snapshot import snapshot
 from ..snapshot.restore import Restore
 from ..v2.downgrade import Downgrade
 from ..verify import rounds, start
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def from_options(parameters, backup_dir, probe):

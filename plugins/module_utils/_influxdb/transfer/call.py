@@ -21,13 +21,9 @@ from ..._host.job import wait_until
 from ..._host.paths import path_text
 from ..._host.progress import speed
 from ..._host.store import make_dir
+from ..._typing import Any, Callable, Dict, Optional, Type  # noqa: F401
 from .job import PROGRESS, Job  # noqa: F401 (read by type comments)
 from .state import CANCEL, State
-
-try:
-    from typing import Any, Callable, Dict, Optional, Type  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 IDENTITY = ("data_nodes", "databases", "retention_policy", "start", "end", "accept", "conflicts")
 """The options in which a call must match a running job to join it."""

@@ -21,6 +21,7 @@ import functools
 import time
 
 from ..._errors import name_list, problem_of
+from ..._typing import Any, Dict, Iterable, List, Optional, Set  # noqa: F401
 from ..._verdict import objection
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION
@@ -32,11 +33,6 @@ from .rollups import Rollups
 from .source import Span, checksum  # noqa: F401 (read by type comments)
 from .state import BEGAN, VERIFIED, Baseline, State, TimeRange  # noqa: F401 (read by type comments)
 from .tally import Tally
-
-try:
-    from typing import Any, Dict, Iterable, List, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 OPTIONS = dict(
     job.OPTIONS,

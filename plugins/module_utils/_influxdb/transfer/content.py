@@ -22,27 +22,13 @@ import collections
 import itertools
 import re
 
+from ..._typing import Any, Callable, Container, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401
 from ..formats import column, keys
 from ..formats.shard import Shard
 from ..formats.sorting import merged
 from ..verify.probes import SYSTEM_FIELDS
 from . import line_protocol
 from .line_protocol import Unsigned, Value
-
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        Callable,
-        Container,
-        Dict,
-        Iterable,
-        Iterator,
-        List,
-        Optional,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Chunk = collections.namedtuple("Chunk", ["measurement", "series", "field", "times", "values"])
 """Consecutive values of one type. The chunks of a series come together, and those of a field in time order."""

@@ -19,10 +19,7 @@ import collections
 import hashlib
 import struct
 
-try:
-    from typing import Any, Dict, Iterable, Sequence, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, Iterable, Sequence, Tuple  # noqa: F401
 
 Digest = collections.namedtuple("Digest", ["total", "values", "last"])
 """total: the sum of the hashes. values: the number of values. last: the latest timestamp."""

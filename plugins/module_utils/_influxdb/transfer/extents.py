@@ -10,12 +10,8 @@ __metaclass__ = type
 
 import collections
 
+from ..._typing import Iterable, Iterator, List, Set  # noqa: F401
 from ..api.timestamps import BILLION, LAST_TIME
-
-try:
-    from typing import Iterable, Iterator, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 FIRST_TIME = -(2**63) + 2
 HOUR = 3600 * BILLION

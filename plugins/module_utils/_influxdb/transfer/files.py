@@ -19,6 +19,7 @@ __metaclass__ = type
 
 from ..._host.paths import path_text
 from ..._host.workers import Throttle
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from ..formats.outline import Outline
 from ..formats.pieces import Cutter
 from ..verify.probes import Probes
@@ -28,11 +29,6 @@ from .nodes import NodeApi
 from .replicas import Replicas, Shard  # noqa: F401 (read by type comments)
 from .source import Span  # noqa: F401 (read by type comments)
 from .state import Baseline, TimeRange, empty_baseline  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PREFIX = "000000000-"
 """Generation 0, with which the name of each sent file begins."""

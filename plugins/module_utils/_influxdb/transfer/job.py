@@ -17,6 +17,7 @@ from ..._host.paths import path_text
 from ..._host.threads import thread_pool
 from ..._host.workers import Throttle
 from ..._http import connection
+from ..._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from ..api.query import retried
 from ..api.timestamps import BILLION
 from ..formats.shards import DIRECTORY_OPTIONS
@@ -28,11 +29,6 @@ from .reader import Reader
 from .source import Place, Source, Span, checksum  # noqa: F401 (read by type comments)
 from .state import BEGAN, OUT_OF_RANGE, State, TimeRange  # noqa: F401 (read by type comments)
 from .target import Target
-
-try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 _SHARED_OPTIONS = dict(connection.arguments(8086), **DIRECTORY_OPTIONS)
 OPTIONS = dict(

@@ -16,12 +16,8 @@ __metaclass__ = type
 import collections
 import re
 
+from ..._typing import Any, Iterable, List, Optional, Sequence, Tuple  # noqa: F401
 from ..formats import keys
-
-try:
-    from typing import Any, Iterable, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Value = collections.namedtuple("Value", ["series", "field", "time", "literal"])
 """series: the escaped series key. field: the unescaped name. literal: the value as line protocol writes it."""

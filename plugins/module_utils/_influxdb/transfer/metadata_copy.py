@@ -22,6 +22,7 @@ import time
 from ansible.module_utils.common.text.converters import container_to_text, to_native, to_text
 
 from ..._errors import FleetError, name_list
+from ..._typing import Any, Callable, Dict, Iterable, List, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import POLICY_WRITE_LIMITS
 from ..api.metadata import INTERNAL, WRITE_LIMITS, read_metadata, version_tuple
 from ..api.query import literal, quote
@@ -29,12 +30,7 @@ from ..api.rounding import rounding
 from ..metastore.completeness import nanoseconds
 from .statements import same_query
 
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Found = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Found = Dict[str, Any]
 
 PLACEHOLDER = u"dbfleet_placeholder"
 """Every new database gets a default retention policy. Dropping that one is the only way to have none."""

@@ -13,10 +13,7 @@ __metaclass__ = type
 
 import struct
 
-try:
-    from typing import Any, Callable, Iterator, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Callable, Iterator, List  # noqa: F401
 
 READ_SIZE = 1 << 16
 LONGEST_NUMBER = 9

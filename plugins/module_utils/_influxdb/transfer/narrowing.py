@@ -27,26 +27,11 @@ import operator
 import struct
 import zlib
 
+from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..formats import keys
 from ..formats.sorting import Sorter
 from . import line_protocol
 from .digests import EMPTY
-
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        Callable,
-        Dict,
-        Iterable,
-        Iterator,
-        List,
-        Optional,
-        Sequence,
-        Set,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Mismatch = collections.namedtuple("Mismatch", ["measurement", "value", "is_refused", "served"])
 """value: the source's Value, with the literal None if the source has none.

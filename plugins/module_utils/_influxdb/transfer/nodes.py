@@ -17,24 +17,16 @@ __metaclass__ = type
 import contextlib
 import re
 
-try:
-    from urllib.parse import urlencode
-except ImportError:  # Python 2.7
-    from urllib import urlencode  # type: ignore[attr-defined, no-redef]
-
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError
 from ..._http import connection
 from ..._http.client import HttpClient
+from ..._stdlib import urlencode
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 from ..._version_rules.influxdb import ONLINE_RESTORE
 from ..api import live, query
 from ..cluster.hinted_handoff import SHORT_PAUSE, wait_until_drained
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 TRANSIENT = ("unreachable", "busy")
 """The reasons of errors after which a request is retried."""

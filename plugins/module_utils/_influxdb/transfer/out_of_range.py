@@ -22,15 +22,11 @@ from itertools import chain
 
 from ..._errors import FleetError
 from ..._host.paths import path_text, unless_removed
+from ..._typing import Any, Dict, Iterable, List, Set  # noqa: F401
 from ..formats import column, index, tsm_file, wal
 from ..formats.errors import Damaged
 from ..formats.shard import ATTEMPTS, storage_files
 from .extents import HOUR, Extent  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 class OutOfRangeScanner(object):

@@ -26,6 +26,7 @@ from ansible.module_utils.common.text.converters import to_bytes
 from ..._errors import FleetError
 from ..._http.client import HttpClient
 from ..._release import is_open_cluster
+from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..api import live, query
 from ..api.query import UNQUOTABLE, QueryFailed, halves, quote
 from ..api.selection import SERIES_LIMIT, Selection, thinned
@@ -34,22 +35,6 @@ from ..formats import keys
 from . import digests, line_protocol, msgpack
 from .content import CHUNK_SIZE, Chunk
 from .nodes import TRANSIENT, NodeApi, Nodes
-
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        Callable,
-        Dict,
-        Iterable,
-        Iterator,
-        List,
-        Optional,
-        Sequence,
-        Set,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MSGPACK = "application/x-msgpack"
 STATEMENTS_PER_REQUEST = 100

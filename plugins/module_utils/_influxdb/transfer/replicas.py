@@ -25,6 +25,7 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError, problem_of
 from ..._host.store import native
 from ..._release import is_open_cluster
+from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb import ONLINE_RESTORE
 from ..api.metadata import read_shards, version_tuple
 from ..api.timestamps import parse_time
@@ -34,20 +35,6 @@ from ..formats.tsm_file import CHUNK
 from .extents import extent
 from .nodes import Nodes, write_path  # noqa: F401 (read by type comments)
 from .source import Place, Span  # noqa: F401 (read by type comments)
-
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        Callable,
-        Dict,
-        Iterable,
-        Iterator,
-        List,
-        Optional,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Shard = collections.namedtuple("Shard", ["id", "path", "owners"])
 """path: DATABASE/POLICY/ID. owners: the ids of data nodes."""

@@ -22,6 +22,7 @@ from ..._errors import FleetError, name_list
 from ..._host.paths import os_path, path_text
 from ..._host.store import read_json, write_json
 from ..._release import is_open_cluster
+from ..._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb_clustered import HAS_ANTI_ENTROPY
 from ..api.metadata import INTERNAL, version_tuple
 from ..api.timestamps import BILLION, format_time
@@ -31,12 +32,7 @@ from ..cluster.member import PAUSE, POLLS
 from ..storage.backup import read_manifest, read_marker, unpack_meta
 from . import restore_target
 
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    Found = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Found = Dict[str, Any]
 
 RECORD = "restored.json"
 """Records beside the backup when it was restored, and the meta nodes of the target cluster."""

@@ -22,16 +22,12 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError, name_list, problem_of
 from ..._http.client import HttpClient
+from ..._typing import Any, Dict, Iterator, List  # noqa: F401
 from ..api import query
 from ..cluster import backup_service
 from ..metastore.completeness import nanoseconds
 
-try:
-    from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)
-
-    Found = Dict[str, Any]
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Found = Dict[str, Any]
 
 ACCEPT_UNCHECKED = "anti-entropy-unchecked"
 SETTINGS = re.compile(r"config-(ae|anti.?entropy)$")

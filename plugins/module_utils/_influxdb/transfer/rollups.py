@@ -17,12 +17,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ..._typing import Any, Dict, Iterable, Optional, Tuple  # noqa: F401
 from ..api.durations import NANOSECONDS
-
-try:
-    from typing import Any, Dict, Iterable, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 _NAME = br'(?:"(?:[^"\\]|\\.)*"|[^\s."]*)'
 INTO = re.compile(br" INTO (?:(?:(%s)\.)?(%s)\.)?(%s) FROM " % (_NAME, _NAME, _NAME))

@@ -26,6 +26,7 @@ from ansible.module_utils.common.text.converters import to_bytes
 
 from ..._errors import FleetError, name_list
 from ..._host.paths import os_path, path_text
+from ..._typing import Any, Dict, Iterable, List, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.timestamps import LAST_TIME, parse_time
 from ..formats import meta_file, tsm_file
@@ -42,11 +43,6 @@ from .extents import (
     uncovered,
 )
 from .out_of_range import OutOfRangeScanner, may_be_between  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Dict, Iterable, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 CHECKSUM_DIGITS = 32
 

@@ -28,12 +28,8 @@ from ..._host import lock as node_lock
 from ..._host.job import Lock, wait_until
 from ..._host.paths import os_path
 from ..._host.store import make_dir, read_json, write_json
+from ..._typing import Any, Dict, Optional  # noqa: F401
 from .digests import Digest
-
-try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 FINISHED = "finished"
 BASELINES = "sent/"

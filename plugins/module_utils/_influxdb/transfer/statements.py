@@ -17,12 +17,8 @@ import collections
 import decimal
 import re
 
+from ..._typing import Any, List  # noqa: F401
 from ..api.durations import NANOSECONDS
-
-try:
-    from typing import Any, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Token = collections.namedtuple("Token", ["kind", "value"])
 NAME = "name"

@@ -19,13 +19,9 @@ import collections
 
 from ..._errors import name_list
 from ..._text import all_of, plural
+from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
 from ..formats.outline import AS_STORED
 from . import unsent
-
-try:
-    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MISSING = "missing"
 DIFFERENT = "different"

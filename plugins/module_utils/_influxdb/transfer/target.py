@@ -13,6 +13,7 @@ import collections
 
 from ..._errors import FleetError, name_list
 from ..._host.store import native
+from ..._typing import Any, Dict, List, Set  # noqa: F401
 from ..api.metadata import read_metadata, read_shards
 from ..api.query import quote
 from ..api.timestamps import BILLION, parse_time
@@ -20,11 +21,6 @@ from ..metastore.completeness import nanoseconds
 from .extents import Extent, Interval, extent, intervals  # noqa: F401 (read by type comments)
 from .nodes import Nodes  # noqa: F401 (read by type comments)
 from .source import Place, Span  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Policy = collections.namedtuple("Policy", ["duration", "shard_duration"])
 """In nanoseconds. The shard duration is 0 if the server does not report it."""

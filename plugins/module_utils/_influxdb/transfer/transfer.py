@@ -24,6 +24,7 @@ import time
 from ..._errors import FleetError, name_list, problem_of
 from ..._host.paths import path_text
 from ..._text import plural
+from ..._typing import Any, Dict, Iterable, List, Optional, Set  # noqa: F401
 from ..._verdict import ACCEPT_PARTIAL
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION
@@ -44,11 +45,6 @@ from .state import (  # noqa: F401 (read by type comments)
     empty_baseline,
 )
 from .writer import Writer
-
-try:
-    from typing import Any, Dict, Iterable, List, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 OPTIONS = dict(
     job.OPTIONS,

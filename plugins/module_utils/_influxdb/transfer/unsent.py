@@ -20,13 +20,9 @@ import threading
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ..._host.store import make_dir
+from ..._typing import IO, Any, Dict, Iterator, List, Optional  # noqa: F401
 from ..formats import keys
 from . import content, line_protocol
-
-try:
-    from typing import IO, Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ACCEPT = "values-unsent"
 MAX_REASONS = 20

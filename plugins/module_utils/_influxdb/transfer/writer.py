@@ -20,24 +20,16 @@ import re
 import threading
 import zlib
 
-try:
-    from queue import Queue
-except ImportError:  # Python 2.7
-    from Queue import Queue  # type: ignore[import-not-found, no-redef]
-
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ..._errors import FleetError, name_list
 from ..._http import connection
+from ..._stdlib import Queue
+from ..._typing import Any, Callable, Dict, List, Optional, Sequence, Tuple  # noqa: F401
 from ..formats import keys
 from . import line_protocol
 from .line_protocol import Value
 from .nodes import FULL, REFUSAL, TOO_FEW, Nodes, write_path
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 BATCH_BYTES = 1 << 19
 BATCH_VALUES = 20000

@@ -23,6 +23,7 @@ from ..._host.paths import os_path
 from ..._host.store import read_json, write_json
 from ..._runtime.layout import is_below
 from ..._text import byte_size
+from ..._typing import Any, Dict  # noqa: F401
 from ..formats import integrity
 from ..snapshot import snapshot
 from ..verify import rounds, start
@@ -31,11 +32,6 @@ from . import clone
 from .server import Server, Server2
 from .server_factory import Prepared
 from .worker import Worker
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 STALL_SECONDS = 600
 KNOWN_PROBLEMS = ("damaged", "unserved", "unserved_names", "unlisted")

@@ -13,6 +13,7 @@ import os
 from ..._host import files
 from ..._host.command import run_command
 from ..._host.paths import move_matches_aside, os_path, path_text
+from ..._typing import Any, Dict, List, Set  # noqa: F401
 from ..formats.shards import is_skipped_link
 from ..snapshot import snapshot
 from ..snapshot.mirror import Mirror
@@ -21,11 +22,6 @@ from ..swap.swap_hooks import reindex_for
 from ..v2 import store
 from ..v2.downgrade import earlier_store, revert
 from ..v2.running_tasks import RUNS
-
-try:
-    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def clone(source, target, unneeded, around_wal):

@@ -18,16 +18,12 @@ __metaclass__ = type
 from ..._errors import name_list
 from ..._host.job import monotonic
 from ..._text import plural
+from ..._typing import Any, Dict, Iterator, List, Tuple  # noqa: F401
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION
 from ..server.settings import query_name
 from . import statements, wide_queries
 from .queries import CHANGING, DIFFERS, FAILS, INVALID, LATENESS, UNFINISHED, Comparison, Query, why_unfinished
-
-try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ID = "trial-continuous-queries"
 MINUTE = 60 * BILLION

@@ -25,6 +25,7 @@ from ..._host.memory import node_memory
 from ..._host.paths import path_text
 from ..._host.store import make_dir, replace
 from ..._runtime.current import runtime
+from ..._typing import Any, Dict  # noqa: F401
 from ..conversion.options import OPTIONS as CONVERSION_OPTIONS
 from ..server import rehearsal
 from ..snapshot import snapshot
@@ -33,11 +34,6 @@ from . import resources
 from .following import follow
 from .statements import validate
 from .workspace import Workspace, wait_for_exit
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SETUP = {name: spec for name, spec in CONVERSION_OPTIONS.items() if name in ("org", "username", "password")}
 ARGUMENTS = {

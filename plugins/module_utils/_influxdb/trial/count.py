@@ -19,15 +19,11 @@ import itertools
 import json
 import zlib
 
+from ..._typing import Any, Dict, Iterable, Iterator, List, Tuple  # noqa: F401
 from ..._version_rules.influxdb import CASTS
 from ..api.query import halves, quote
 from ..api.selection import thinned
 from ..formats import column, keys
-
-try:
-    from typing import Any, Dict, Iterable, Iterator, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Key = collections.namedtuple("Key", ["measurement", "tags", "field"])
 """One field of one series. tags: sorted pairs."""

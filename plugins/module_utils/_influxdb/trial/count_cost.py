@@ -14,12 +14,8 @@ __metaclass__ = type
 
 import collections
 
+from ..._typing import List  # noqa: F401
 from .count import Count, Sample  # noqa: F401 (read by type comments)
-
-try:
-    from typing import List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 STATEMENT_MEMORY = 32 << 20
 CURSOR_BYTES = 2500

@@ -21,6 +21,7 @@ import os
 
 from ..._errors import FleetError
 from ..._host import files
+from ..._typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401
 from ..formats import column, encoding, keys
 from ..formats import shard as shards
 from ..formats.errors import parsing
@@ -29,12 +30,7 @@ from ..formats.outline import Outline
 from ..formats.protobuf import encode, encode_bytes, fields, last_values, values_of
 from ..storage.field_index import CHANGE_TYPE, FIELD, INDEX, LOG, MAGIC, MEASUREMENTS, NAME, TYPE, log_entries
 
-try:
-    from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Fields = Dict[bytes, List[bytes]]  # the encoded fields by measurement, oldest first. A name can recur.
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Fields = Dict[bytes, List[bytes]]  # the encoded fields by measurement, oldest first. A name can recur.
 
 DELETE_MEASUREMENT = 1
 """A type of change. The other one adds a field."""

@@ -13,13 +13,8 @@ import time
 
 from ..._host.paths import unless_removed
 from ..._host.store import read_json
-
-try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
-
-    from .files import Files  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, Optional  # noqa: F401
+from .files import Files  # noqa: F401
 
 PAUSE = 0.05
 

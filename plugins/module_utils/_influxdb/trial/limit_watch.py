@@ -27,6 +27,7 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
+from ..._typing import Dict, List, Optional, Tuple  # noqa: F401
 from . import resources
 from .service_limits import (
     ADDRESS_SPACE,
@@ -40,11 +41,6 @@ from .service_limits import (
     Kind,  # noqa: F401 (read by type comments)
     Limit,
 )
-
-try:
-    from typing import Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ENFORCED = (OPEN_FILES, ADDRESS_SPACE, DATA, FILE_SIZE)
 COUNTS = (OPEN_FILES, PROCESSES, TASKS)

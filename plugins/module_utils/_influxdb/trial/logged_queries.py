@@ -22,14 +22,10 @@ from ..._clients import log_tail
 from ..._clients.usage import clean, client_name, listing, new_use
 from ..._http.connection import USER_AGENT
 from ..._text import plural
+from ..._typing import Any, Dict, Optional, Set  # noqa: F401
 from ..api.query import QueryFailed
 from ..clients import request_log, routes
 from .statements import QUOTED
-
-try:
-    from typing import Any, Dict, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ID = "trial-queries"
 MAX_QUERIES = 2000

@@ -33,17 +33,13 @@ from ..._errors import name_list
 from ..._host.paths import os_path
 from ..._http.client import basic_auth
 from ..._text import plural
+from ..._typing import Any, Dict, FrozenSet, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL, read_metadata
 from ..api.query import QueryFailed, literal, quote, repeated
 from ..clients import routes
 from ..formats import meta_file
 from ..v2 import store
 from .raw_request import send
-
-try:
-    from typing import Any, Dict, FrozenSet, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ID = "trial-logins"
 READ = "READ"

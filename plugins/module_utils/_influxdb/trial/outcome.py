@@ -11,11 +11,7 @@ __metaclass__ = type
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._evidence import not_checked, unknown
-
-try:
-    from typing import Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Dict, List  # noqa: F401
 
 
 class Outcome(object):

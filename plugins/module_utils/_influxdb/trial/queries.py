@@ -28,24 +28,11 @@ from numbers import Number
 from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._host.job import monotonic
+from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Tuple  # noqa: F401
 from ..api.query import TimedOut
 from ..api.timestamps import BILLION
 from .spool import Spool
 from .statements import closed
-
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        Callable,
-        Dict,
-        Iterable,
-        Iterator,
-        List,
-        Mapping,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LATENESS = 15
 """Seconds before the trial at which the time range ends, because clients buffer their points."""

@@ -13,15 +13,11 @@ __metaclass__ = type
 
 from ..._errors import FleetError, problem_of
 from ..._host.job import monotonic
+from ..._typing import Any, Callable, Dict, Optional  # noqa: F401
 from ..api.query import TimedOut
 from ..server.rehearsal import Exited
 from ..v2.api2 import connect
 from .queries import Query, Reading, read  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 CRASH_SECONDS = 1
 """How long a server that has stopped responding may take to exit."""

@@ -11,22 +11,14 @@ __metaclass__ = type
 import collections
 import contextlib
 
-try:
-    from http.client import HTTPException
-except ImportError:  # Python 2.7
-    from httplib import HTTPException  # type: ignore[import-not-found, no-redef]
-
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
 from ..._http.connection import USER_AGENT
 from ..._http.ready import Probe
+from ..._stdlib import HTTPException
+from ..._typing import Any, Callable, Dict, Optional  # noqa: F401
 from ..api.query import encode_form
-
-try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MAX_BYTES = 1 << 16
 Response = collections.namedtuple("Response", ["status", "text"])

@@ -24,12 +24,8 @@ from ..._errors import FleetError
 from ..._host.memory import node_memory
 from ..._host.paths import free_space, path_text
 from ..._host.procfs import numbers, read_text
+from ..._typing import Any, Dict, Optional  # noqa: F401
 from ..snapshot import mirror, placement
-
-try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MIB = 1 << 20
 SMALLEST_LIMIT = 256 * MIB

@@ -13,12 +13,8 @@ import os
 
 from ..._host import execution, files, procfs
 from ..._runtime.current import runtime
+from ..._typing import Any, Dict, Iterator  # noqa: F401
 from . import resources
-
-try:
-    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PROCESS_NAME = "trial-running"
 """Monitoring and init scripts must not take that server for the service."""

@@ -17,16 +17,12 @@ __metaclass__ = type
 import os
 
 from ..._host.paths import os_path
+from ..._typing import Any, Dict, Iterable, List  # noqa: F401
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
 from ..formats.shard import is_tsi1, wal_bytes
 from ..verify.job import Job
 from ..verify.sampling import Sampling, is_served
-
-try:
-    from typing import Any, Dict, Iterable, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SMALL_WAL = 2 << 20
 """Bytes up to which a shard's WAL is always probed too."""

@@ -29,6 +29,7 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import name_list
 from ..._host.paths import os_path, path_text
 from ..._text import plural
+from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.query import QueryFailed
 from ..formats import integrity
@@ -39,21 +40,6 @@ from .count import Tally, place_of
 from .count_plan import CountPlan
 from .spool import Spool
 from .value_counts import Metadata, ValueCounter, listed_shards, overlaps_any
-
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        Callable,
-        Dict,
-        Iterable,
-        Iterator,
-        List,
-        Optional,
-        Set,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ROUNDS = 4
 MIN_POLLS = 2

@@ -26,16 +26,12 @@ from ..._host.job import monotonic
 from ..._host.procfs import read_text
 from ..._runtime.current import runtime
 from ..._runtime.host import Limits
+from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..conversion.shards import make_owned
 from ..server import rehearsal
 from ..v2 import settings, translation
 from . import resources
 from .limit_watch import OUT_OF_MEMORY, LimitWatch
-
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 UNLIMITED = {"MAX_SELECT_POINT": "0", "MAX_SELECT_SERIES": "0", "QUERY_TIMEOUT": "0s"}
 """The trial server must serve whatever the live one did. Before 1.0 the section is [cluster]."""

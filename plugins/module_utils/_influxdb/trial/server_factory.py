@@ -17,15 +17,11 @@ import os
 from ..._host.files import remove_entry
 from ..._host.paths import path_text
 from ..._host.store import make_dir
+from ..._typing import Any, Dict, Set  # noqa: F401
 from ..conversion.conversion import Conversion
 from ..snapshot import snapshot
 from . import clone, field_log
 from .server import Server, Server2
-
-try:
-    from typing import Any, Dict, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Prepared = collections.namedtuple("Prepared", ["server", "dirs", "converted"])
 """A server that is not started.

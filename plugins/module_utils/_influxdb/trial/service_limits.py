@@ -25,11 +25,7 @@ from ..._host import procfs, unit_files
 from ..._host.command import run_command
 from ..._packages.queries import read_only_manager
 from ..._runtime.current import runtime
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Sequence  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Callable, Dict, List, Optional, Sequence  # noqa: F401
 
 UNLIMITED = float("inf")
 SYSTEMD_UNLIMITED = 2**63 - 1

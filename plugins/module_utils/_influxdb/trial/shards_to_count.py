@@ -33,6 +33,7 @@ from ..._host import procfs
 from ..._host.job import wait_until
 from ..._host.paths import list_dir, os_path, status
 from ..._runtime.current import runtime
+from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.timestamps import BILLION, parse_time
 from ..formats import tombstones, tsm_file, wal
 from ..formats.errors import Damaged
@@ -42,11 +43,6 @@ from ..storage import field_index
 from ..verify import rounds
 from .count import parse_key
 from .count_plan import CountPlan
-
-try:
-    from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ALWAYS_COUNTED = 4 << 20
 """The smallest shards are counted without a reason, up to so many bytes in all."""

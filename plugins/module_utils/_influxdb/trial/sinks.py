@@ -14,19 +14,11 @@ import os
 import socket
 import ssl
 
-try:
-    from http.server import BaseHTTPRequestHandler
-except ImportError:  # Python 2.7
-    from BaseHTTPServer import BaseHTTPRequestHandler  # type: ignore[import-not-found, no-redef]
-
 from ..._errors import FleetError
 from ..._host.command import run_command
 from ..._runtime.current import runtime
-
-try:
-    from typing import Any, Optional, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._stdlib import BaseHTTPRequestHandler
+from ..._typing import Any, Optional, Set  # noqa: F401
 
 LOOPBACK = "127.0.0.1"
 TIMEOUT = 5

@@ -11,10 +11,7 @@ __metaclass__ = type
 import pickle
 import tempfile
 
-try:
-    from typing import Any, Iterable, Iterator  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Iterable, Iterator  # noqa: F401
 
 PICKLE_PROTOCOL = 2
 """The highest of Python 2.7."""

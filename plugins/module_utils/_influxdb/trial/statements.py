@@ -21,13 +21,9 @@ import re
 from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._errors import FleetError
+from ..._typing import Any, List, Optional, Sequence  # noqa: F401
 from ..api.query import UNQUOTABLE
 from ..api.timestamps import BILLION, format_time
-
-try:
-    from typing import Any, List, Optional, Sequence  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 QUOTED = r"""'(?:\\.|[^\\'])*'|"(?:\\.|[^\\"])*\""""
 BLANK = re.compile(r"(?s)(?:\s|--[^\n]*|/\*.*?\*/)+")

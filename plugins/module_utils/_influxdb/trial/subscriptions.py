@@ -21,28 +21,20 @@ import re
 import select
 import time
 
-try:
-    from urllib.parse import parse_qs, urlsplit
-except ImportError:  # Python 2.7
-    from urlparse import parse_qs, urlsplit  # type: ignore[import-not-found, no-redef]
-
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError, name_list, problem_of
 from ..._host.job import monotonic
 from ..._host.procfs import read_text
 from ..._http.client import basic_auth
+from ..._stdlib import parse_qs, urlsplit
+from ..._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..api.node_client import Api
 from ..api.query import QueryFailed, literal
 from ..api.timestamps import BILLION
 from .raw_request import send
 from .server import Server
 from .sinks import Sink, make_key_pair
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ID = "trial-subscriptions"
 NAME = "dbfleet_trial"

@@ -30,16 +30,12 @@ from ..._host.job import fork
 from ..._host.memory import node_memory
 from ..._host.paths import os_path, status
 from ..._host.store import read_json, write_json
+from ..._typing import Any, Dict, Optional  # noqa: F401
 from . import queries, resources
 from .backup_worker import BackupWorker
 from .outcome import Outcome
 from .worker import Worker
 from .workspace import wait_for_exit
-
-try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PAUSE = 0.02
 LEASE_MARGIN = 10

@@ -27,6 +27,7 @@ import time
 from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._host.paths import os_path
+from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import EMPTY_NAME_MEANS_ALL
 from ..api.metadata import INTERNAL
 from ..api.query import UNQUOTABLE, QueryFailed, quote, repeated
@@ -37,21 +38,6 @@ from ..formats.shard import Shard, wal_bytes
 from ..verify import catalog
 from .count import COUNT, FIRST, VALUES, Count, Sample, Tally, place_of, sample_of
 from .count_cost import is_large, sparse_measurements
-
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        Callable,
-        Dict,
-        Iterable,
-        Iterator,
-        List,
-        Optional,
-        Set,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MAX_VALUES = 200000
 """So many strings and booleans are read one by one in a round."""

@@ -15,13 +15,9 @@ __metaclass__ = type
 from ansible.module_utils.common.text.converters import to_text
 
 from ..._errors import FleetError
+from ..._typing import Any, List  # noqa: F401
 from ..schedule.continuous import ContinuousQuery
 from . import statements
-
-try:
-    from typing import Any, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MOST_CURSORS = 500000
 """Of a query that stays whole."""

@@ -33,6 +33,7 @@ from ..._http.ready import Probe
 from ..._packages import staging
 from ..._runtime.current import runtime
 from ..._text import plural
+from ..._typing import Any, Dict, Iterator, List, Set  # noqa: F401
 from ..server.rehearsal import Exited
 from ..snapshot import snapshot
 from ..v2.api2 import connect
@@ -52,11 +53,6 @@ from .server_factory import Prepared, ServerFactory, options_of  # noqa: F401 (r
 from .shards_to_count import Caches
 from .subscriptions import Subscriptions
 from .value_counts import listed_shards
-
-try:
-    from typing import Any, Dict, Iterator, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PROCESS_NAME = "trial-influxd"
 """Monitoring and init scripts must not take the trial server for the service."""

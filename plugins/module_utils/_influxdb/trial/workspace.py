@@ -16,13 +16,9 @@ from ..._host.files import remove_entry
 from ..._host.job import wait_until
 from ..._host.paths import list_dir, path_text, unless_removed
 from ..._host.store import make_dir, read_json
+from ..._typing import Optional  # noqa: F401
 from ..snapshot import placement
 from .files import NAME, Files
-
-try:
-    from typing import Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 EXIT_PAUSE = 0.02
 EXIT_SECONDS = 60

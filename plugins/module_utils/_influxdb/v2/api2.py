@@ -22,15 +22,11 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native, to_
 from ..._errors import FleetError
 from ..._host.paths import os_path
 from ..._host.store import native
+from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.node_client import Api
 from ..api.query import QueryFailed
 from ..api.timestamps import format_time
 from . import flux, listing, store
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Endpoint = collections.namedtuple("Endpoint", ["path", "key", "paging"])
 """A list of the API. {0} in path stands for an organization. key: where the response has the list."""

@@ -26,14 +26,10 @@ from ..._host import files
 from ..._host.paths import matches, path_text, status
 from ..._host.store import make_dir, read_json, write_json
 from ..._swap.data import DataChange
+from ..._typing import Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..formats import bolt, shard
 from ..storage import field_index
 from . import queues, store
-
-try:
-    from typing import Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DIRECTORY = "metadata"
 LOSSES = "lost.json"

@@ -13,12 +13,8 @@ import json
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ..._typing import Dict, Iterable, Iterator, List  # noqa: F401
 from ..api.query import QueryFailed
-
-try:
-    from typing import Dict, Iterable, Iterator, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 QUERY = "a Flux query"
 TABLE_HEADER = ["", "result", "table"]

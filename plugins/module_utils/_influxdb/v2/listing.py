@@ -14,11 +14,7 @@ import json
 import re
 
 from ..._host.store import native
-
-try:
-    from typing import Any, Dict, Iterable, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, Iterable, List  # noqa: F401
 
 _AFTER_SEPARATORS = re.compile(r"[^\s,]|$")
 """Finds the next character that is neither white space nor a comma, or else the end."""

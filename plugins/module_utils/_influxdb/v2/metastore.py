@@ -22,14 +22,10 @@ import collections
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..formats import meta_file
 from . import store
-
-try:
-    from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ACTIONS = {"READ": ("read",), "WRITE": ("write",), "ALL PRIVILEGES": ("read", "write")}
 """The actions of 2.x that each privilege of 1.x stands for."""

@@ -20,12 +20,8 @@ import struct
 from ..._errors import name_list
 from ..._host import files, links
 from ..._host.paths import list_dir, move_aside, unless_removed
+from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from . import store
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PART = "replicationq"
 """The directory of all queues, and its key among a server's parts."""

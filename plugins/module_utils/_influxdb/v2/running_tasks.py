@@ -14,13 +14,9 @@ import time
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
+from ..._typing import Callable, Set, Tuple  # noqa: F401
 from ..api.timestamps import BILLION, parse_time
 from . import store
-
-try:
-    from typing import Callable, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 RUNS = b"taskRunsv1"
 POLL = 0.05

@@ -23,13 +23,9 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
+from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..server import config_file
 from ..server.settings import text_of
-
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PREFIX = "INFLUXD_"
 CONFIG_PATH = PREFIX + "CONFIG_PATH"

@@ -17,12 +17,8 @@ __metaclass__ = type
 import os
 
 from ..._host.paths import path_text
+from ..._typing import Dict, List  # noqa: F401
 from . import store
-
-try:
-    from typing import Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 RESUMED_TASKS = 100
 """From 2.5, a start looks up the runs of this many tasks, active or not, in the bucket _tasks of their organization."""

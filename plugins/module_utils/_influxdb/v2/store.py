@@ -32,13 +32,9 @@ from ..._errors import FleetError
 from ..._host import files, links
 from ..._host.paths import path_text
 from ..._host.store import native
+from ..._typing import Any, Collection, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..formats import bolt, meta_file
 from ..formats.keys import printable
-
-try:
-    from typing import Any, Collection, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 # The buckets of the bolt file
 ORGANIZATIONS = b"organizationsv1"

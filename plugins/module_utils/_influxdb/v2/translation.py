@@ -17,13 +17,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._typing import Dict, List, Set  # noqa: F401
 from ..server.settings import same
 from ..server.units import size_in_bytes
-
-try:
-    from typing import Dict, List, Set  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 COUNTERPARTS = {
     "reporting-disabled": "reporting-disabled",

@@ -23,14 +23,10 @@ import os
 from ..._host.job import Lock, wait_until
 from ..._host.paths import path_text, unless_removed
 from ..._host.store import read_json
+from ..._typing import Any, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..formats import tombstones, wal
 from ..formats.shard import names
 from ..formats.sorting import Cursor, Sorter
-
-try:
-    from typing import Any, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 CAPTURE_TIMEOUT = 60
 """Seconds to wait for a capture that is in progress."""

@@ -21,6 +21,7 @@ import os
 from ..._evidence import Remark
 from ..._host.paths import path_text
 from ..._host.store import native
+from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import V2
 from ..api.metadata import INTERNAL, read_metadata, read_shards
 from ..formats import meta_file as metastore
@@ -28,21 +29,6 @@ from ..snapshot.snapshot import ROLLBACK
 from ..v2 import store
 from ..v2.downgrade import recorded_losses
 from ..v2.metastore import BOUNDS, POLICY, portable_v1, portable_v2
-
-try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        Dict,
-        Iterable,
-        Iterator,
-        List,
-        Optional,
-        Sequence,
-        Set,
-        Tuple,
-    )
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DATABASE = 'Database "{0}"'
 QUERY = 'Continuous query "{1}" of database "{0}"'

@@ -22,6 +22,7 @@ import os
 
 from ..._evidence import Remark, sentences_of, subjects_of
 from ..._host.paths import list_dir, os_path, path_text, unless_removed
+from ..._typing import Any, Dict, List, Set, Tuple  # noqa: F401
 from ..formats import integrity, tsm_file
 from ..formats import shard as shards
 from ..formats.errors import Damaged
@@ -32,11 +33,6 @@ from ..v2.api2 import Api2
 from . import job, memory, rounds
 from .sampling import Sampling, is_served
 from .task import Task  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SIZES = ("index_bytes", "inmem_index_bytes", "wal_values", "series", "cold_series")
 

@@ -28,6 +28,7 @@ import os
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._host.paths import os_path, path_text, status, unless_removed
+from ..._typing import Any, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..api.timestamps import format_time
 from ..formats import column, integrity, keys, tsm_file, wal
 from ..formats.errors import Damaged
@@ -36,11 +37,6 @@ from ..formats.sorting import Cursor
 from ..snapshot.snapshot import file_path, is_same_file
 from .activity import Activity, Changes, Period  # noqa: F401 (read by type comments)
 from .task import Task  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LOSSES = (("missing", "missing"), ("changed", "changed"), ("undeleted", "back after being deleted"))
 """The kinds of difference that are losses, each with its words in a message."""

@@ -12,10 +12,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-try:
-    from typing import Any, Dict, List, Sequence, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, List, Sequence, Tuple  # noqa: F401
 
 
 def after_trial(baseline, deferred, passed_shards, passed_policies):

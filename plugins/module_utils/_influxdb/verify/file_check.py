@@ -13,18 +13,13 @@ __metaclass__ = type
 
 from ..._evidence import Remark, sentences_of, subjects_of
 from ..._host.paths import os_path, path_text
+from ..._typing import Any, Dict, List, Set  # noqa: F401
 from ..formats import integrity
 from ..formats import shard as shards
 from ..formats.outline import Outline
 from . import catalog, memory, rounds
 from .check import Check
-
-try:
-    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
-
-    from .task import Task  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .task import Task  # noqa: F401
 
 
 class FileCheck(Check):

@@ -27,16 +27,12 @@ import zlib
 
 from ansible.module_utils.common.text.converters import to_text
 
+from ..._typing import Any, Dict, FrozenSet, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.query import UNQUOTABLE, QueryFailed, TimedOut, halves, quote
 from ..formats import index, keys
 from .probes import STORED_SYSTEM_FIELDS
 from .serving import MEASUREMENT_NAME
 from .task import Task  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Dict, FrozenSet, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 FEW_SERIES = 8
 """So few series of a measurement are cheaper to query."""

@@ -21,14 +21,10 @@ import os
 import zlib
 
 from ..._host.paths import list_dir, os_path, status, unless_removed
+from ..._typing import Dict, List, Tuple  # noqa: F401
 from ..formats import series_file
 from ..formats.shard import INDEX_DIRECTORY
 from ..formats.tsm_file import CHUNK, chunks
-
-try:
-    from typing import Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 LOG = ".tsl"
 UNFINISHED = (".compacting", ".initializing", ".tmp")

@@ -32,6 +32,7 @@ from ..._host import workers
 from ..._host.command import run_command
 from ..._host.paths import os_path
 from ..._host.store import native
+from ..._typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb import META_DB
 from ..api import node_client
 from ..api.metadata import INTERNAL
@@ -45,11 +46,6 @@ from ..v2 import api2, store
 from . import catalog, rounds, tag_control, tag_index
 from .index_files import IndexFiles
 from .task import Paused, Task
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ARGUMENTS = {
     "backup_dir": {"type": "path", "required": True},

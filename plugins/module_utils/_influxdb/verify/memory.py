@@ -28,6 +28,7 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._host import procfs
 from ..._host.paths import list_dir, os_path, path_text, status, unless_removed
 from ..._runtime.current import runtime
+from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb import SHARD_STATISTICS
 from ..api.query import QueryFailed, repeated
 from ..api.timestamps import BILLION, parse_time
@@ -35,11 +36,6 @@ from ..formats.protobuf import varint
 from ..formats.series_file import SERIES
 from ..formats.shard import INDEX_DIRECTORY
 from ..formats.shards import is_skipped_link
-
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SEGMENT = re.compile(r"_(\d+)\.wal$")
 SEGMENT_SIZE = 10 << 20

@@ -19,13 +19,9 @@ __metaclass__ = type
 
 import collections
 
+from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.query import UNQUOTABLE
 from ..formats import column, keys
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Probe = collections.namedtuple("Probe", ["series", "measurement", "tags", "time", "values", "is_first"])
 """series: as stored. measurement and tags: as text, the tags as sorted pairs of name and value.

@@ -18,12 +18,8 @@ import time
 
 from ..._errors import FleetError
 from ..._evidence import Remark
+from ..._typing import Any, Callable, Iterable, List  # noqa: F401
 from ..formats.errors import Damaged
-
-try:
-    from typing import Any, Callable, Iterable, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ROUNDS = 3
 MOST_ROUNDS = 10

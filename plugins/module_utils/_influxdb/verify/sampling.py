@@ -42,6 +42,7 @@ __metaclass__ = type
 import os
 
 from ..._host.paths import os_path
+from ..._typing import Any, Callable, Dict, Iterable, Optional  # noqa: F401
 from ..._version_rules.influxdb import SERIES_FILES
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
@@ -53,11 +54,6 @@ from .probes import MeasurementProbes, Probes, SampleProbes
 from .series_counts import SeriesCounts
 from .task import Task  # noqa: F401 (read by type comments)
 from .unserved import Search, every_failure
-
-try:
-    from typing import Any, Callable, Dict, Iterable, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 # Up to these bytes of TSM indexes and values in the WAL, querying every series of a shard takes less than a second.
 SMALL_INDEX = 1 << 20

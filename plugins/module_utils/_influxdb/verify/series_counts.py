@@ -15,13 +15,9 @@ __metaclass__ = type
 import os
 import time
 
+from ..._typing import Any, Dict, Optional  # noqa: F401
 from ..._version_rules.influxdb import CURRENT_SERIES_COUNTS
 from .index_files import IndexFiles  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 METRIC_AGE = 35
 """The seconds between two renewals of the metric, with a margin."""

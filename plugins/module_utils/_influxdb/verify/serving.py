@@ -24,17 +24,13 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ..._typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import CASTS, RESTART_HIDES_NAMES, SHORT_QUERIES
 from ..api.query import QueryFailed, halves, literal, quote
 from ..api.selection import MICROSECOND, Selection
 from ..api.timestamps import format_time
 from ..formats import keys
 from .probes import Probe  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 Failure = collections.namedtuple(
     "Failure", ["series", "measurement", "field", "time", "value", "problem", "is_series", "is_field"]

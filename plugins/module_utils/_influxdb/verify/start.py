@@ -41,6 +41,7 @@ from ..._host.paths import os_path, status, unless_removed
 from ..._host.store import make_dir, replace, write_json
 from ..._http.ready import STARTING
 from ..._runtime.current import runtime
+from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..formats import bolt, integrity, meta_file, tombstones, tsm_file, wal
 from ..formats.shard import ATTEMPTS, names
 from ..formats.shards import CLIENT_FILE
@@ -49,11 +50,6 @@ from ..snapshot.snapshot import VERDICTS, Snapshot, is_same_file
 from ..storage import delete_log
 from ..v2 import store
 from . import catalog
-
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PORT_PAUSE = 0.05
 CONNECT_TIMEOUT = 1

@@ -20,17 +20,13 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
 from ..._host.paths import os_path
+from ..._typing import Any, Callable, Dict, Optional  # noqa: F401
 from ..api.query import QueryFailed, literal, quote
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
 from ..formats.shard import wal_bytes
 from .probes import Probe, Probes  # noqa: F401 (read by type comments)
 from .serving import ANOTHER_VALUE, MEASUREMENT_NAME, ShardQueries
-
-try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 class NothingSelected(FleetError):

@@ -26,6 +26,7 @@ import re
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ..._host.paths import os_path
+from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import V2
 from ..api.query import UNQUOTABLE, literal, quote
 from ..formats import keys
@@ -33,13 +34,8 @@ from ..formats.shard import index_bytes
 from . import tag_control
 from .serving import MEASUREMENT_NAME
 
-try:
-    from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-
-    Sample = Tuple[str, Dict[str, Set[str]]]
-    """A tag key, and some of its values by measurement."""
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+Sample = Tuple[str, Dict[str, Set[str]]]
+"""A tag key, and some of its values by measurement."""
 
 GROUPS = 8
 SAMPLED_VALUES = 200

@@ -10,12 +10,8 @@ __metaclass__ = type
 
 import time
 
+from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..formats import integrity
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 WORK_PER_SETUP = 2
 """A task that had to repeat much, such as reading the WAL, gets at least this many times as long for new work."""

@@ -25,6 +25,7 @@ import struct
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ..._host.paths import os_path
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.timestamps import parse_time
 from ..formats import integrity, keys
 from ..formats.errors import Damaged
@@ -32,11 +33,6 @@ from ..formats.shard import Shard
 from . import rounds, serving
 from .probes import Probes
 from .task import Paused, Task  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SUSPECTS = 20000
 """When more failures than this have come together, they are confirmed before the search goes on."""

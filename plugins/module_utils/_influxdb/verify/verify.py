@@ -28,6 +28,7 @@ from ..._host import change_record
 from ..._host.paths import os_path, path_text, status
 from ..._host.store import read_json
 from ..._text import all_of, plural
+from ..._typing import Any, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401
 from ..._verdict import RESTORED
 from ..api.timestamps import BILLION, parse_time
 from ..formats import integrity, tsm_file
@@ -41,11 +42,6 @@ from .activity import Period
 from .comparison import LOSSES, Comparison
 from .sampling import Sampling
 from .task import Task  # noqa: F401 (read by type comments)
-
-try:
-    from typing import Any, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MAX_DIFFERENCES = 50
 NAMES_IN_NOTE = 5

@@ -14,10 +14,7 @@ __metaclass__ = type
 
 from importlib import import_module
 
-try:
-    from typing import Any  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any  # noqa: F401
 
 
 def part(name):

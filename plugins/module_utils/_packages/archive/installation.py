@@ -13,14 +13,10 @@ import re
 
 from ... import _release
 from ..._host.account import account_for
+from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..conffiles import staged
 from ..installed import owner_of
 from . import tar_file
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 def detect(names, service, processes, state_dir, run):

@@ -21,15 +21,11 @@ from ..._errors import FleetError
 from ..._host import files
 from ..._host.command import run_command
 from ..._host.store import read_json, write_json
+from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..conffiles import NoConffiles
 from ..lock import PackageLock
 from ..package_manager import Fields, Installed
 from . import installation, tar_file
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 class ArchiveManager(object):

@@ -15,14 +15,10 @@ import tarfile
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.command import run_command
+from ..._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from ..conffiles import NoConffiles
 from ..listing import Listing
 from . import installation, tar_file
-
-try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 class Archives(object):

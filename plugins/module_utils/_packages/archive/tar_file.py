@@ -27,11 +27,7 @@ import zlib
 
 from ... import _limits, _release
 from ..._errors import FleetError
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 
 SUFFIX = ".tar.gz"
 TOOLS = {"influxd": ("influx", "influx_inspect", "influx_stress", "influx_tsm"), "influxd-meta": ("influxd-ctl",)}

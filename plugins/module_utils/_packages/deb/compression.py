@@ -15,10 +15,7 @@ __metaclass__ = type
 import base64
 import tempfile
 
-try:
-    from typing import Any, Callable, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Callable, List  # noqa: F401
 
 _EMPTY_TAR = b"\0" * 1024
 # The same in each compression format, in base64.

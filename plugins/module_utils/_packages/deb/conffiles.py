@@ -15,13 +15,9 @@ import re
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
+from ..._typing import Dict, List  # noqa: F401
 from ..conffiles import Conffile, Conffiles, is_as_recorded, read_bytes
 from . import deb_file
-
-try:
-    from typing import Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 ENTRY = re.compile(r"^ (/.*?) (\S+)((?: obsolete| remove-on-upgrade)*)$", re.MULTILINE)
 MD5SUM = re.compile(r"(?m)^([0-9a-f]{32}) +(?:\./)?(.+)$")

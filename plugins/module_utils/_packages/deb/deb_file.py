@@ -16,11 +16,7 @@ import tarfile
 
 from ..._errors import FleetError
 from ..._host.command import PATH
-
-try:
-    from typing import Any, Callable, Dict, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Callable, Dict, Set, Tuple  # noqa: F401
 
 CHUNK = 1 << 20
 

@@ -22,15 +22,11 @@ import stat
 import tempfile
 
 from ..._host.error_output import failure_text
+from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..package_manager import DISPENSABLE
 from .compression import is_readable
 from .conffiles import listed_files
 from .policy import pins
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 # Each field, and the field in which the test package declares it. dpkg checks Depends only after unpacking.
 TESTED_RELATIONS = (

@@ -14,18 +14,15 @@ import os
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
-from ..._host.command import run_command
+from ..._host.command import (
+    Result,  # noqa: F401
+    run_command,
+)
 from ..._host.procfs import read, read_text
+from ..._typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401
 from ..layout import ASIDE, DIRECTORY, FILE, LINK, Change, kind_of
 from ..package_manager import DISPENSABLE, Fields, Installed, PackageManager
 from .conffiles import DebConffiles, listed_files
-
-try:
-    from typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
-
-    from ..._host.command import Result  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 # --force-confold: keep edited configuration files without prompting.
 # --force-downgrade: on by default, but dpkg.cfg can turn it off, and a rollback needs it.

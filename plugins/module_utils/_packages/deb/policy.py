@@ -14,12 +14,8 @@ import tempfile
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..order import is_newer
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 STATUS = "Package: {name}\nStatus: install ok installed\nVersion: {version}\nArchitecture: {arch}\nDescription: x\n"
 WITHOUT_CACHES = ["-o", "Dir::Cache::pkgcache=", "-o", "Dir::Cache::srcpkgcache="]

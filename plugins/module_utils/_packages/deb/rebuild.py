@@ -18,17 +18,13 @@ import stat
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.command import run_command
+from ..._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from .. import description, installed
 from ..listing import Listing, error_of
 from ..order import newest_first
 from ..package_manager import may_be_missing
 from . import deb_file
 from .conffiles import REBUILT, DebConffiles, listed_files
-
-try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 NAMED_FILES = 5
 """How many missing files an error names."""

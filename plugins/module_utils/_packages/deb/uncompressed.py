@@ -14,11 +14,7 @@ import shutil
 from ..._host.command import run_command
 from ..._host.files import sync_path
 from ..._host.store import make_dir
-
-try:
-    from typing import IO  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import IO  # noqa: F401
 
 # A package is an ar archive of debian-binary, control.tar.* and data.tar.*. Each member has a header of text fields.
 MAGIC = b"!<arch>\n"

@@ -11,13 +11,9 @@ __metaclass__ = type
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
+from ..._typing import Dict, List  # noqa: F401
 from ..conffiles import LINK, Conffile, Conffiles
 from . import rpm_file
-
-try:
-    from typing import Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 
 class RpmConffiles(Conffiles):

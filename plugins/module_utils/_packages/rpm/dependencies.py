@@ -19,13 +19,9 @@ import shutil
 import tempfile
 
 from ..._host.error_output import failure_text
+from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from . import rpm_file
 from .policy import Policy
-
-try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 TEST = ["rpm", "-U", "--test", "--oldpackage", "--replacepkgs", "--nodigest", "--nosignature"]
 NEEDED = re.compile(r"^\s+(\S+)(?: (.+))? is needed by (\(installed\) )?(\S+)$")

@@ -21,17 +21,13 @@ import stat
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._host.store import read_json
+from ..._typing import List  # noqa: F401
 from ..installed import RPM_VERSION
 from ..layout import DIRECTORY, FILE, LINK, Change, kind_of
 from ..order import without_epoch
 from ..package_manager import Fields, Installed, PackageManager
 from . import rpm_file
 from .conffiles import RpmConffiles
-
-try:
-    from typing import List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 # --oldpackage: for a rollback. --replacepkgs: repeats an interrupted installation.
 # --nodeps: node_install_info has checked them, and a distribution-specific name would block a rollback.

@@ -23,13 +23,9 @@ import re
 from ..._errors import FleetError
 from ..._host.error_output import failure_text
 from ..._host.procfs import read_text
+from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..signing_keys import rpm_remedy
 from . import rpm_file
-
-try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 MAIN_FILES = ("/etc/dnf/dnf.conf", "/etc/yum.conf")
 REPOSITORIES = "/etc/yum.repos.d,/etc/yum/repos.d,/etc/distro.repos.d"

@@ -21,6 +21,7 @@ import subprocess
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.command import PATH, run_command
+from ..._typing import Any, Callable, Dict, Iterator, List, Set, Tuple  # noqa: F401
 from .. import description, installed
 from ..layout import DIRECTORY, LINK, kind_of
 from ..listing import Listing, error_of
@@ -29,11 +30,6 @@ from ..package_manager import may_be_missing
 from . import rpm_file
 from .conffiles import RpmConffiles
 from .policy import Policy
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 CACHES = ("/var/cache/dnf", "/var/cache/yum", "/var/cache/zypp/packages")
 NONE = "(none)"

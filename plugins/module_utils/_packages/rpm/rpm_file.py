@@ -29,11 +29,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ... import _limits
 from ..._errors import FleetError
-
-try:
-    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 
 LEAD = b"\xed\xab\xee\xdb"
 LEAD_SIZE = 96

@@ -22,22 +22,19 @@ from ..._couchdb.config import config, ini
 from ..._errors import FleetError
 from ..._host import files as host_files
 from ..._host.paths import os_path, path_text
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import SCHEDULER
 from .. import logins
-from ..server_files import rewrite
+from ..logins import OwnLogin  # noqa: F401
+from ..record import Record  # noqa: F401
+from ..records import Identity, Login, ServerState  # noqa: F401
+from ..server_files import (
+    ServerFiles,  # noqa: F401
+    rewrite,
+)
+from ..variables import VariablePlace  # noqa: F401
 from . import couchdb_files
 from .product import Hold, Product
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-
-    from ..logins import OwnLogin  # noqa: F401
-    from ..record import Record  # noqa: F401
-    from ..records import Identity, Login, ServerState  # noqa: F401
-    from ..server_files import ServerFiles  # noqa: F401
-    from ..variables import VariablePlace  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 DEBCONF_QUESTION = "couchdb/mode"
 SEARCH_UNITS = ("couchdb-nouveau.service", "clouseau.service")

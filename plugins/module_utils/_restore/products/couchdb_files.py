@@ -16,14 +16,9 @@ from ..._couchdb.node import erlang_cookie
 from ..._errors import FleetError
 from ..._host.paths import list_dir, os_path
 from ..._host.procfs import flag_value
-
-try:
-    from typing import Dict, List, Tuple  # noqa: F401 (read by type comments)
-
-    from ..records import Outlook  # noqa: F401
-    from ..server_files import BackupFiles, ServerFiles  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..._typing import Dict, List, Tuple  # noqa: F401
+from ..records import Outlook  # noqa: F401
+from ..server_files import BackupFiles, ServerFiles  # noqa: F401
 
 
 def _etc(files):

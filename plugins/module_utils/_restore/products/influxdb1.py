@@ -24,25 +24,20 @@ from ..._influxdb.swap.swap_hooks import StorageHooks
 from ..._influxdb.v2 import settings as settings_of_2x
 from ..._influxdb.v2.queues import with_queues
 from ..._runtime.container import DEFAULT_CONFIG
+from ..._swap.hooks import Hooks  # noqa: F401
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 from ..._version_rules.influxdb import SUBSCRIBER_SWITCH, V2_PREFIX
 from .. import logins
+from ..logins import OwnLogin  # noqa: F401
+from ..records import Forecast, Login, Policy, ServerState  # noqa: F401
 from ..retention import INFINITE
+from ..server_files import ServerFiles  # noqa: F401
+from ..variables import VariablePlace  # noqa: F401
 from .influxdb import hold, senders, temporary_server
 from .influxdb.product import TRUE, InfluxDB, check_interval, hooks_of_2x, policy_of, require_accepted, take_durations
+from .influxdb.senders import Sender  # noqa: F401
 from .influxdb2 import InfluxDB2
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
-
-    from ..._swap.hooks import Hooks  # noqa: F401
-    from ..logins import OwnLogin  # noqa: F401
-    from ..records import Forecast, Login, Policy, ServerState  # noqa: F401
-    from ..server_files import ServerFiles  # noqa: F401
-    from ..variables import VariablePlace  # noqa: F401
-    from .influxdb.senders import Sender  # noqa: F401
-    from .product import Hold  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .product import Hold  # noqa: F401
 
 V2_CONFIG = "/etc/influxdb/config.toml"
 V2_ENVIRONMENT = "/etc/default/influxdb2"

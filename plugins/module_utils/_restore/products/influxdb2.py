@@ -20,23 +20,18 @@ from ..._host.paths import list_dir
 from ..._influxdb.api.metadata import version_tuple
 from ..._influxdb.v2 import settings, store
 from ..._node_state import APPLIED
+from ..._swap.hooks import Hooks  # noqa: F401
+from ..._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb import RECOVERY_COMMAND
 from .. import logins
+from ..logins import OwnLogin  # noqa: F401
+from ..records import Forecast, Login, ServerState  # noqa: F401
+from ..server_files import ServerFiles  # noqa: F401
+from ..variables import VariablePlace  # noqa: F401
 from .influxdb import hold, senders, temporary_server
 from .influxdb.product import TRUE, InfluxDB, check_interval, hooks_of_2x, policy_of, require_accepted
-
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from ..._swap.hooks import Hooks  # noqa: F401
-    from ..logins import OwnLogin  # noqa: F401
-    from ..records import Forecast, Login, ServerState  # noqa: F401
-    from ..server_files import ServerFiles  # noqa: F401
-    from ..variables import VariablePlace  # noqa: F401
-    from .influxdb.senders import Sender  # noqa: F401
-    from .product import Hold  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .influxdb.senders import Sender  # noqa: F401
+from .product import Hold  # noqa: F401
 
 SYSTEM_BUCKETS = ("_monitoring", "_tasks")
 NO_TASKS = "no-tasks"

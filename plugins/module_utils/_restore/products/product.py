@@ -17,18 +17,13 @@ import contextlib
 from ..._errors import FleetError
 from ..._host.paths import os_path
 from ..._swap.hooks import Hooks
+from ..._swap.request import Node  # noqa: F401
+from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from ..logins import OwnLogin
-
-try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from ..._swap.request import Node  # noqa: F401
-    from ..record import Record  # noqa: F401
-    from ..records import Forecast, Identity, ServerState  # noqa: F401
-    from ..server_files import ServerFiles  # noqa: F401
-    from ..variables import VariablePlace  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ..record import Record  # noqa: F401
+from ..records import Forecast, Identity, ServerState  # noqa: F401
+from ..server_files import ServerFiles  # noqa: F401
+from ..variables import VariablePlace  # noqa: F401
 
 
 class Product(object):

@@ -8,15 +8,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._typing import Dict, Type  # noqa: F401
 from .couchdb import CouchDB
 from .influxdb1 import InfluxDB1
 from .influxdb2 import InfluxDB2
-
-try:
-    from typing import Dict, Type  # noqa: F401 (read by type comments)
-
-    from .product import Product  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .product import Product  # noqa: F401
 
 PRODUCTS = {"influxdb": InfluxDB1, "influxdb2": InfluxDB2, "couchdb": CouchDB}  # type: Dict[str, Type[Product]]

@@ -21,19 +21,19 @@ __metaclass__ = type
 import re
 
 from ...._errors import FleetError, name_list
-from ...server_files import rewrite
-from ...variables import MARK, MARK_VARIABLE
+from ...._typing import Dict, List, Optional  # noqa: F401
+from ...record import Record  # noqa: F401
+from ...server_files import (
+    ServerFiles,  # noqa: F401
+    rewrite,
+)
+from ...variables import (
+    MARK,
+    MARK_VARIABLE,
+    VariablePlace,  # noqa: F401
+)
 from ..product import Hold
-
-try:
-    from typing import Dict, List, Optional  # noqa: F401 (read by type comments)
-
-    from ...record import Record  # noqa: F401
-    from ...server_files import ServerFiles  # noqa: F401
-    from ...variables import VariablePlace  # noqa: F401
-    from .senders import Sender  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from .senders import Sender  # noqa: F401
 
 NO_REPORTING = "reporting-disabled"
 COMMENT = "# " + MARK

@@ -21,16 +21,11 @@ from ...._influxdb.swap.swap_hooks import Version2Hooks
 from ...._influxdb.verify.rounds import despite_errors
 from ...._runtime.layout import is_below
 from ...._swap.hooks import Hooks
+from ...._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
+from ...records import Forecast, Identity, Policy, Shard  # noqa: F401
+from ...server_files import ServerFiles  # noqa: F401
 from ..product import Product
 from . import temporary_server
-
-try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from ...records import Forecast, Identity, Policy, Shard  # noqa: F401
-    from ...server_files import ServerFiles  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 TRUE = ("1", "t", "true")
 DEFAULT_INTERVAL = 1800.0

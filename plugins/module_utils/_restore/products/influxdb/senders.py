@@ -22,13 +22,9 @@ from ...._influxdb.schedule.script import QUIET
 from ...._influxdb.schedule.tasks import Task
 from ...._influxdb.v2 import store
 from ...._influxdb.v2.running_tasks import unfinished_runs
+from ...._typing import Any, Dict, List  # noqa: F401
 from ...variables import MARK
 from .temporary_server import NOWHERE
-
-try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 SUBSCRIPTION = "subscription"
 REPLICATION = "replication"

@@ -20,11 +20,6 @@ import functools
 import os
 import pwd
 
-try:
-    from http.client import HTTPConnection
-except ImportError:  # Python 2.7
-    from httplib import HTTPConnection  # type: ignore[import-not-found, no-redef]
-
 from ...._container.placeholder import HeldContainer
 from ...._couchdb.backup.trial_server import IsolatedLauncher, can_isolate
 from ...._errors import FleetError
@@ -40,14 +35,12 @@ from ...._influxdb.v2 import queues, settings, store, translation
 from ...._runtime.container import network_of
 from ...._runtime.host import Launcher, Limits
 from ...._runtime.launcher import ImageLauncher
-from ...server_files import container_description
-
-try:
-    from typing import Any, Callable, Dict, Iterator  # noqa: F401 (read by type comments)
-
-    from ...server_files import ServerFiles  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+from ...._stdlib import HTTPConnection
+from ...._typing import Any, Callable, Dict, Iterator  # noqa: F401
+from ...server_files import (
+    ServerFiles,  # noqa: F401
+    container_description,
+)
 
 PROGRAM = "/usr/bin/influxd"
 WAIT_SECONDS = 120
