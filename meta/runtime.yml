@@ -12,14 +12,12 @@ plugin_routing:
     cloudant_cluster_info: {action_plugin: dbfleet.upgrade.api}
     cloudant_maintenance: {action_plugin: dbfleet.upgrade.api}
     cloudant_node_info: {action_plugin: dbfleet.upgrade.api}
-    cloudant_security_sync: {action_plugin: dbfleet.upgrade.api}
     couchdb_info: {action_plugin: dbfleet.upgrade.api}
     couchdb_maintenance: {action_plugin: dbfleet.upgrade.api}
     couchdb_metadata: {action_plugin: dbfleet.upgrade.api}
     couchdb_security: {action_plugin: dbfleet.upgrade.api}
     haproxy_info: {action_plugin: dbfleet.upgrade.api}
     haproxy_server: {action_plugin: dbfleet.upgrade.api}
-    http_info: {action_plugin: dbfleet.upgrade.api}
     influxdb_cluster_info: {action_plugin: dbfleet.upgrade.api}
     influxdb_cluster_member: {action_plugin: dbfleet.upgrade.api}
     influxdb_cluster_shard: {action_plugin: dbfleet.upgrade.api}
@@ -28,31 +26,20 @@ plugin_routing:
     influxdb_metadata: {action_plugin: dbfleet.upgrade.api}
     influxdb_writers_info: {action_plugin: dbfleet.upgrade.api}
 
-    cloudant_copies_info: {action_plugin: dbfleet.upgrade.resumable}
     influxdb_backup: {action_plugin: dbfleet.upgrade.resumable}
-    influxdb_join: {action_plugin: dbfleet.upgrade.resumable}
     influxdb_legacy_info: {action_plugin: dbfleet.upgrade.resumable}
     influxdb_metastore_backup: {action_plugin: dbfleet.upgrade.resumable}
     influxdb_migrate_data: {action_plugin: dbfleet.upgrade.influxdb_migrate_data}
     influxdb_shard_space: {action_plugin: dbfleet.upgrade.resumable}
     influxdb_shard_space_info: {action_plugin: dbfleet.upgrade.resumable}
-    node_cleanup: {action_plugin: dbfleet.upgrade.resumable}
-    node_hold: {action_plugin: dbfleet.upgrade.resumable}
-    node_info: {action_plugin: dbfleet.upgrade.resumable}
 
 # For module_defaults, as in group/dbfleet.upgrade.couchdb. Every module of a product's group takes username, password, ssl,
 # validate_certs and ca_path. A new member must take all options that the others share, or it breaks released playbooks.
 action_groups:
   all:
-    - cloudant_baseline
     - cloudant_cluster_info
-    - cloudant_config
-    - cloudant_config_info
-    - cloudant_copies_info
-    - cloudant_install
     - cloudant_maintenance
     - cloudant_node_info
-    - cloudant_security_sync
     - cloudant_sync
     - couchdb_compare
     - couchdb_info
@@ -63,21 +50,17 @@ action_groups:
     - couchdb_views
     - fleet_calls
     - fleet_calls_couchdb
+    - fleet_calls_host
     - fleet_calls_influxdb
+    - fleet_calls_other
     - fleet_package
     - fleet_plan
     - fleet_report
     - fleet_status
     - fleet_step
-    - haproxy_config_info
     - haproxy_info
     - haproxy_server
-    - http_info
-    - http_watch
-    - influxdb2_change_info
-    - influxdb2_node_info
     - influxdb_backup
-    - influxdb_catch_up
     - influxdb_cluster_backup
     - influxdb_cluster_info
     - influxdb_cluster_member
@@ -88,53 +71,24 @@ action_groups:
     - influxdb_cluster_users
     - influxdb_compare
     - influxdb_config
-    - influxdb_convert_shards
     - influxdb_data_check
     - influxdb_data_verify
-    - influxdb_fingerprint
     - influxdb_hinted_handoff_info
     - influxdb_info
-    - influxdb_join
-    - influxdb_join_info
-    - influxdb_join_rollback
-    - influxdb_legacy_fingerprint
     - influxdb_legacy_info
     - influxdb_metadata
     - influxdb_metastore_backup
     - influxdb_metastore_info
     - influxdb_metastore_restore
     - influxdb_migrate_data
-    - influxdb_migrated_shards
-    - influxdb_node_info
     - influxdb_rehearsal
-    - influxdb_restart_info
     - influxdb_shard_info
     - influxdb_shard_space
     - influxdb_shard_space_info
-    - influxdb_snapshot_info
     - influxdb_transfer
     - influxdb_trial
     - influxdb_writers_info
-    - node_backup
-    - node_cleanup
-    - node_container
     - node_copies
-    - node_handback
-    - node_health_info
-    - node_hold
-    - node_info
-    - node_install_info
-    - node_journal
-    - node_lock
-    - node_note
-    - node_package
-    - node_package_info
-    - node_record
-    - node_restore
-    - node_service
-    - node_start_info
-    - node_state_info
-    - node_swap
   # The modules that query one CouchDB or Cloudant Local cluster.
   couchdb:
     - cloudant_cluster_info
@@ -146,7 +100,6 @@ action_groups:
     - couchdb_views
   # The modules that query InfluxDB 0.10 or later, or the data nodes of a cluster.
   influxdb:
-    - influxdb_fingerprint
     - influxdb_hinted_handoff_info
     - influxdb_info
     - influxdb_metadata
@@ -168,7 +121,6 @@ action_groups:
     - influxdb_writers_info
   # The modules that query InfluxDB 0.7 or 0.8.
   influxdb_legacy:
-    - influxdb_legacy_fingerprint
     - influxdb_legacy_info
     - influxdb_migrate_data
     - influxdb_shard_space

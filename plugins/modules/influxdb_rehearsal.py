@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_rehearsal
-short_description: (internal) Test whether influxd starts with a configuration
+short_description: Test whether influxd starts with a configuration
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_trial
-short_description: (internal) Try an InfluxDB version on a snapshot of a running server's data
+short_description: Try an InfluxDB version on a snapshot of a running server's data
 version_added: 0.1.0
 description:
   - Starts another C(influxd) on a clone of the files of a standalone InfluxDB 0.12 or later, and probes it. Small shards, and those that

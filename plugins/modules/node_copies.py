@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_copies
-short_description: (internal) Back up files and directories on a node
+short_description: Back up files and directories on a node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

@@ -13,8 +13,20 @@ from .._couchdb.config import live_formats
 from .._errors import FleetError, problem_of
 from .._host.binding import Binding
 from .._host.paths import os_path
-from .._product_names import COUCHDB
+from .._product_names import ALL, COUCHDB
 from .._typing import Any, Dict  # noqa: F401
+
+ARGUMENTS = {
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "products": {"type": "list", "elements": "str", "choices": ALL, "default": []},
+    "data_dirs": {"type": "list", "elements": "path", "default": []},
+    "remove_newer_data": {"type": "bool", "default": False},
+    "former_formats_needed_by": {"type": "list", "elements": "str", "default": []},
+    "username": {"type": "str"},
+    "password": {"type": "str", "no_log": True},
+    "accept": {"type": "list", "elements": "str", "default": []},
+}
+SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
 
 
 def execute(params, check_mode):

@@ -1,143 +1,26 @@
-#!/usr/bin/python
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module http_watch, which documents it."""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-DOCUMENTATION = r"""
-module: http_watch
-short_description: (internal) Measure the downtime of a URL while other tasks run
-version_added: 0.1.0
-author:
-  - dbfleet contributors (@dbfleet)
-description:
-  - Polls a URL from a background process while later tasks run, and returns the outages when it is stopped.
-  - Each request is made on a new connection. Proxies are never used, and TLS is verified.
-  - The process exits with ansible-playbook, or after O(limit).
-  - Delegate it to the controller to measure the downtime that clients see.
-extends_documentation_fragment:
-  - dbfleet.upgrade.attributes
-  - dbfleet.upgrade.node.ca_path
-attributes:
-  check_mode:
-    support: none
-    description: Does nothing.
-options:
-  state:
-    description:
-      - V(started) starts polling.
-      - V(stopped) stops polling and returns the measurements.
-    type: str
-    choices: [started, stopped]
-    required: true
-  path:
-    description:
-      - The file for the measurements. Each watch needs its own. A missing directory is created.
-      - It is removed with O(state=stopped).
-    type: path
-    required: true
-  url:
-    description: The URL. Required with O(state=started).
-    type: str
-  interval:
-    description: Seconds from one request to the next.
-    type: float
-    default: 0.1
-  timeout:
-    description: Request timeout in seconds. A timeout, or a status other than 2xx, counts as a failure.
-    type: float
-    default: 1.0
-  limit:
-    description: Maximum duration of the watch in seconds.
-    type: float
-    default: 7200
-  driver:
-    description:
-      - The watch stops when the process with this ID exits.
-      - The action plugin sets it to the process ID of ansible-playbook.
-    type: int
-"""
-
-EXAMPLES = r"""
-- name: Watch the virtual address
-  dbfleet.upgrade.http_watch:
-    state: started
-    path: /tmp/watch/lb1.json
-    url: http://10.0.0.10:5984/_up
-  delegate_to: localhost
-
-- name: Make the other load balancer take over
-  ansible.builtin.service:
-    name: keepalived
-    state: stopped
-
-- name: Stop polling and get the downtime
-  dbfleet.upgrade.http_watch:
-    state: stopped
-    path: /tmp/watch/lb1.json
-  delegate_to: localhost
-  register: seen
-"""
-
-RETURN = r"""
-finished:
-  description: Whether the watch ran until it was stopped. If its process was killed, the measurements are incomplete.
-  returned: with O(state=stopped)
-  type: bool
-  sample: true
-requests:
-  description: Number of requests.
-  returned: with O(state=stopped)
-  type: int
-  sample: 412
-failures:
-  description: Number of failed requests.
-  returned: with O(state=stopped)
-  type: int
-  sample: 5
-slowest:
-  description: Duration of the slowest successful request, in seconds.
-  returned: with O(state=stopped)
-  type: float
-  sample: 0.03
-away:
-  description: Total downtime in seconds.
-  returned: with O(state=stopped)
-  type: float
-  sample: 0.62
-outages:
-  description: The periods of downtime.
-  returned: with O(state=stopped)
-  type: list
-  elements: dict
-  contains:
-    started:
-      description: Unix time of the first failed request.
-      type: float
-    seconds:
-      description: Seconds until the next successful request. Null if the URL was still down at the end.
-      type: float
-    error:
-      description: The error of the first failed request.
-      type: str
-"""
-
 import errno
 import os
 import time
 
-from ..module_utils._errors import FleetError, run_module
-from ..module_utils._host.job import detach, wait_until
-from ..module_utils._host.store import read_json, write_json
-from ..module_utils._http.ready import (
+from .._errors import FleetError
+from .._host.job import detach, wait_until
+from .._host.store import read_json, write_json
+from .._http.ready import (
     Probe,
     ProbeResult,  # noqa: F401
     describe,
 )
-from ..module_utils._typing import Any, Callable, Dict  # noqa: F401
+from .._typing import Any, Callable, Dict  # noqa: F401
 
 Record = Dict[str, Any]
 
@@ -151,6 +34,8 @@ ARGUMENTS = {
     "limit": {"type": "float", "default": 7200.0},
     "driver": {"type": "int"},
 }
+SPEC = {"argument_spec": ARGUMENTS, "required_if": [("state", "started", ["url"])]}  # type: Dict[str, Any]
+SUPPORTS_CHECK_MODE = False
 END_SLACK = 5.0  # seconds that a watch gets to finish, on top of the timeout of its last request
 
 
@@ -304,7 +189,3 @@ def execute(params, _check_mode):
     if params["state"] == "started":
         return start(params, files)
     return stop(params, files)
-
-
-if __name__ == "__main__":
-    run_module(execute, ARGUMENTS, supports_check_mode=False, required_if=[("state", "started", ["url"])])

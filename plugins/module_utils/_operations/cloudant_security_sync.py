@@ -1,0 +1,63 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module cloudant_security_sync, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import time
+
+from .._couchdb.api.client import CLUSTER_ARGUMENTS, connect
+from .._couchdb.node.node import own_name
+from .._couchdb.node.rebuilt_member import RebuiltMember
+from .._couchdb.node.security_sync import SecuritySync
+from .._couchdb.node.stalled_logins import PatientClient
+from .._errors import FleetError, name_list
+from .._host.job import monotonic
+from .._http.connection import targets
+from .._typing import Any, Dict, List  # noqa: F401
+
+REBUILT = {"stall_timeout": {"type": "int", "default": 3600}}
+ARGUMENTS = {
+    "wait": {"type": "int", "default": 60},
+    "disputed": {"type": "list", "elements": "str", "default": []},
+    "rebuilt": {"type": "dict", "options": REBUILT},
+}
+SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, **ARGUMENTS)}
+
+
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Synchronize the security objects among the members. Fails first if the nodes option omits a member."""
+    clients = []  # type: List[Any]
+    for target in targets(params, "nodes"):
+        clients.append(PatientClient(connect(target), monotonic, time.sleep))
+    names = []
+    for client, node in zip(clients, params["nodes"]):
+        detected_name = own_name(client, node["host"])
+        names.append(detected_name or node["name"])
+
+    members = clients[0].membership()["cluster_nodes"]
+    missing = sorted(set(members) - set(names))
+    if missing:
+        raise FleetError(
+            "No address is given for {0}".format(name_list(missing)),
+            remedy="list every member in nodes",
+            reason="members",
+        )
+
+    clients_by_name = dict(zip(names, clients))
+    sync = SecuritySync(clients_by_name, names[0], check_mode, params["disputed"])
+    rebuilt = params.get("rebuilt")
+    if not rebuilt:
+        return sync.run(params["wait"], time.time, time.sleep)
+
+    member = RebuiltMember(clients_by_name, names[0], rebuilt["stall_timeout"], monotonic, time.sleep)
+    result = sync.run(params["wait"], time.time, time.sleep)
+    updated = sorted(set(result["updated"] + member.copy_limits(check_mode)))
+    if not check_mode:
+        member.await_purges()
+    return dict(result, changed=bool(updated), updated=updated)

@@ -1,0 +1,32 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module haproxy_config_info, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from .._haproxy.observer import unloaded_edits
+from .._haproxy.validation import service_start, validate
+from .._typing import Any, Dict  # noqa: F401
+
+ARGUMENTS = {
+    "service": {"type": "str", "default": "haproxy"},
+    "program": {"type": "path", "default": "/usr/sbin/haproxy"},
+    "config": {"type": "path", "default": "/etc/haproxy/haproxy.cfg"},
+    "pid": {"type": "int"},
+}
+SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Return whether HAProxy accepts the configuration, and its error if it does not."""
+    start = service_start(params["service"], params["program"], params["pid"])
+    error = validate(params["program"], start, params["config"])
+    edited = {}
+    if params["pid"]:
+        edited = unloaded_edits(params["program"], params["pid"])
+    return {"changed": False, "valid": not error, "error": error, "edited": edited}

@@ -1,0 +1,70 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module influxdb_join, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import signal
+
+from .._influxdb.join.conversion import converge
+from .._influxdb.join.directories import PARTS
+from .._typing import Any, Dict  # noqa: F401
+
+REQUIRED_PATH = {"type": "path", "required": True}
+REQUIRED_TEXT = {"type": "str", "required": True}
+PACKAGE = {"path": REQUIRED_PATH, "name": REQUIRED_TEXT, "version": REQUIRED_TEXT, "sha256": REQUIRED_TEXT}
+READY = {
+    "url": REQUIRED_TEXT,
+    "version": {"type": "str", "default": ""},
+    "certificate": {"type": "path"},
+    "timeout": {"type": "float", "default": 600},
+}
+PLAN = dict(
+    {part: REQUIRED_PATH for part in PARTS},
+    config_path=REQUIRED_PATH,
+    config_src=REQUIRED_PATH,
+    id=REQUIRED_TEXT,
+    binary={"type": "path"},
+    service={"type": "str", "default": "influxdb"},
+    group={"type": "str", "default": "influxdb"},
+    package={"type": "dict", "required": True, "options": PACKAGE},
+    old_packages={"type": "list", "elements": "dict", "required": True, "options": PACKAGE},
+    ready={"type": "dict", "required": True, "options": READY},
+    rollback_ready={"type": "dict", "required": True, "options": READY},
+    context={"type": "dict", "default": {}},
+)
+ROLLBACK = {
+    "ready": PLAN["ready"],
+    "rollback_ready": PLAN["rollback_ready"],
+    "context": PLAN["context"],
+    "config": {"type": "str", "no_log": True},
+}
+OPTIONS = {
+    "state": {
+        "type": "str",
+        "required": True,
+        "choices": ["data_node", "prepared", "stopped", "standalone", "verified"],
+    },
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "plan": {"type": "dict", "options": PLAN},
+    "rollback": {"type": "dict", "options": ROLLBACK},
+    "username": {"type": "str"},
+    "password": {"type": "str", "no_log": True},
+}
+SPEC = {
+    "argument_spec": OPTIONS,
+    "required_if": [("state", "prepared", ["rollback"])],
+    "required_together": [("username", "password")],
+}  # type: Dict[str, Any]
+
+
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)  # a lost connection must not interrupt the package manager
+    os.umask(0o022)
+    return converge(params, check_mode)

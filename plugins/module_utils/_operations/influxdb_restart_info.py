@@ -1,0 +1,33 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module influxdb_restart_info, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from .._evidence import sentences_of, subjects_of
+from .._http.connection import LOGIN
+from .._influxdb.observe import pending
+from .._typing import Any, Dict  # noqa: F401
+
+ARGUMENTS = {
+    "product": {"type": "str", "choices": ["influxdb", "influxdb_data", "influxdb_meta"], "default": "influxdb"},
+    "service": {"type": "str", "required": True},
+    "program": {"type": "str", "required": True},
+    "config": {"type": "path", "required": True},
+    "url": {"type": "str", "required": True},
+    "certificate": {"type": "path"},
+    "username": LOGIN["username"],
+    "password": LOGIN["password"],
+    "timeout": {"type": "int", "default": 30},
+}  # type: Dict[str, Dict[str, Any]]
+SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    changes = pending.of_v1(params)
+    return {"changed": False, "differs": sentences_of(changes), "subjects": subjects_of(changes)}

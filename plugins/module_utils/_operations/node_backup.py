@@ -1,0 +1,139 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module node_backup, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from .._backup import listing, location, overview, writing
+from .._backup.contents import Contents, Size, measure
+from .._backup.job import Job, bounded, patience_for
+from .._backup.meter import Meter
+from .._backup.named_files import with_named_files
+from .._couchdb.backup import live_copy, locations, trial
+from .._host.paths import os_path
+from .._influxdb.backup import copying, named_files
+from .._restore.losses import FIND_LOSSES
+from .._runtime.current import runtime
+from .._typing import Any, Dict  # noqa: F401
+
+ARGUMENTS = {
+    "state": {"type": "str", "choices": ["copied", "finished", "absent", "inspected", "listed"], "required": True},
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "directory": {"type": "path"},
+    "host": {"type": "str"},
+    "source": {"type": "str"},
+    "name": {"type": "str"},
+    "product": {"type": "str", "choices": ["influxdb", "influxdb2", "influxdb_enterprise", "couchdb"]},
+    "version": {"type": "str"},
+    "data": {"type": "dict"},
+    "configuration": {"type": "list", "elements": "path", "default": []},
+    "supporting": {"type": "list", "elements": "path", "default": []},
+    "installation": {"type": "dict"},
+    "package": {"type": "list", "elements": "path", "default": []},
+    "server": {"type": "dict", "default": {}},
+    "proof": {"type": "dict", "default": {"method": "read"}},
+    "bandwidth": {"type": "float", "default": 0},
+    "reconnect_timeout": {"type": "float", "default": 300},
+    "run": {"type": "str", "default": ""},
+}  # type: Dict[str, Dict[str, Any]]
+REQUIRED_IF = [
+    ("state", "copied", ["directory", "host", "name", "product", "version", "data"]),
+    ("state", "inspected", ["directory", "host"]),
+    ("state", "listed", ["directory", "host"]),
+    ("state", "finished", ["directory", "host", "name"]),
+]
+SPEC = {"argument_spec": ARGUMENTS, "required_if": REQUIRED_IF}  # type: Dict[str, Any]
+COPY_DATA = {
+    "influxdb": copying.copy_data,
+    "influxdb2": copying.copy_data,
+    "influxdb_enterprise": lambda data, writer, state_dir: None,  # influxdb_cluster_backup adds it
+    "couchdb": live_copy.copy_data,
+}  # type: Dict[str, Any]
+"""Each product's function that copies its live data."""
+READ_SETTINGS = {
+    "influxdb": named_files.of_version_1,
+    "influxdb2": named_files.of_version_2,
+    "couchdb": locations.named_settings,
+}
+PROVE = {"couchdb": trial.prove}
+"""The trials that follow the copy at once. InfluxDB's is a module of its own."""
+POLL_SECONDS = 8
+
+
+def _follow(options, work):
+    # type: (Dict[str, Any], Any) -> Dict[str, Any]
+    patience = patience_for(options["reconnect_timeout"])
+    job = Job(options["state_dir"], location.JOB, options["bandwidth"], patience)
+    return job.follow("{state} {name} {run}".format(**options), work, POLL_SECONDS)
+
+
+def _check(options, image_bytes):
+    # type: (Dict[str, Any], int) -> Dict[str, Any]
+    backup = writing.Backup(options)
+    contents = Contents(options)
+    measured = measure(contents.tops() + contents.package, Meter())
+    size = Size(measured.length + image_bytes, measured.on_disk + image_bytes, measured.largest_file)
+    return bounded(lambda: backup.check(contents, size), backup.directory)
+
+
+def _copy(options, meter):
+    # type: (Dict[str, Any], Meter) -> Dict[str, Any]
+    product = options["product"]
+    if options["installation"] or "etc_dir" in options["server"]:
+        options = with_named_files(options, READ_SETTINGS[product])
+    return writing.Backup(options).copy(COPY_DATA[product], meter, PROVE.get(product), FIND_LOSSES.get(product))
+
+
+def _copy_container(container, options, check_mode):
+    # type: (Any, Dict[str, Any], bool) -> Dict[str, Any]
+    from .._container import backup  # other nodes do not compile it
+
+    if check_mode:
+        return _check(backup.adapted(container, options), container.described().image["Size"])
+
+    def copy(meter):
+        # type: (Meter) -> Dict[str, Any]
+        package = backup.package(container, options["package"][0])
+        return _copy(dict(backup.adapted(container, options), package=package), meter)
+
+    return _follow(options, copy)
+
+
+def _list_all(options):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    directory = options["directory"]
+    host = options["host"]
+    source = options["source"] or host
+    return bounded(
+        lambda: overview.list_all(directory, source, host, FIND_LOSSES), directory, overview.RESPONSE_SECONDS
+    )
+
+
+def execute(options, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Bring the backup into the requested state, or return the progress toward it."""
+    if options["state"] == "inspected":
+        directory = options["directory"]
+        return bounded(
+            lambda: listing.inspect(directory, options["host"], options["state_dir"], FIND_LOSSES), directory
+        )
+    if options["state"] == "listed":
+        return _list_all(options)
+    if options["state"] == "absent":
+        state_dir = os_path(options["state_dir"])
+        if check_mode:
+            return bounded(lambda: {"changed": bool(writing.unfinished(state_dir))}, "The backup directory")
+        return _follow(options, lambda meter: writing.discard(state_dir, meter))
+
+    backup = writing.Backup(options)
+    if options["state"] == "finished":
+        return bounded(lambda: backup.finish(check_mode), backup.directory)
+    if runtime().selection:
+        return _copy_container(runtime(), options, check_mode)
+    if check_mode:
+        return _check(options, image_bytes=0)
+    return _follow(options, lambda meter: _copy(options, meter))

@@ -1,0 +1,39 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module node_package_info, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from .._errors import problem_of
+from .._packages import repository, staging
+from .._typing import Any, Dict  # noqa: F401
+
+ARGUMENTS = {
+    "name": {"type": "str", "required": True},
+    "version": {"type": "str", "required": True},
+    "arch": {"type": "str"},
+    "only_newer": {"type": "bool", "default": False},
+}
+SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+
+
+def describe(options):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    """Describe the repository's candidate. With only_newer, return just the name unless it is a newer revision."""
+    packages, wanted = staging.wanted_here(options["name"], options["version"], options["arch"])
+    undescribed = {"changed": False, "source": "repository", "name": wanted.name}
+    try:
+        if options.get("only_newer") and not repository.has_newer_revision(wanted, packages):
+            return undescribed
+    except staging.ListingError as error:
+        return dict(undescribed, why=problem_of(error))
+    return dict(repository.describe_candidate(wanted, packages), changed=False)
+
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return describe(params)

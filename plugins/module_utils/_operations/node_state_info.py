@@ -1,0 +1,25 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module node_state_info, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from .. import _product_names
+from .._cleanup.summary import summarize
+from .._typing import Any, Dict  # noqa: F401
+
+ARGUMENTS = {
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "product": {"type": "str", "choices": _product_names.ALL},
+    "accept": {"type": "list", "elements": "str", "default": []},
+}
+SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return summarize(params["state_dir"], params["accept"], params["product"] or "")
