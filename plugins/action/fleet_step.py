@@ -36,6 +36,7 @@ from ..plugin_utils._engine.steps.change import queue_unwritten_start
 from ..plugin_utils._engine.steps.rounds import is_at_risk, open_round
 from ..plugin_utils._engine.usage import entry_point_error
 from ..plugin_utils._node.fleet import Fleet, ProductScope
+from ..plugin_utils._operations.registry import ACTIONS
 from ..plugin_utils._records import Facts, Result
 from ..plugin_utils._steps.host import Host, plain
 from ..plugin_utils._steps.scope import Scope
@@ -46,10 +47,8 @@ RARELY_CALLED = (
     "couchdb_replication",
     "couchdb_views",
     "fleet_status",
-    "http_watch",
     "influxdb_cluster_rebalance",
     "influxdb_compare",
-    "influxdb_join_rollback",
     "influxdb_transfer",
 )
 """The actions that most runs do not need."""
@@ -96,7 +95,7 @@ class ActionModule(Base):
         _scope, step = STEPS[name]
 
         variables = dict(task_vars or {})
-        executor = TracingExecutor(self, variables, step)
+        executor = TracingExecutor(self, variables, ACTIONS, step)
         host = Host(variables, executor.renderer(), executor, self.task.check_mode)
         done = resumable.run(self.task.name, variables, lambda: self._perform(name, host, executor, task_vars or {}))
         if done.result.get("failed"):

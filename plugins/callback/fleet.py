@@ -125,7 +125,7 @@ class CallbackModule(Callback):
             self._screen.update(host.name, task.name)
 
     def _track_phase(self, event: Event) -> None:
-        """Update a node's status line from a node_journal result."""
+        """Update a node's status line from the timeline that a step has set."""
         facts = event.result.get("ansible_facts") or {}
         timeline = facts.get("fleet_timeline")
         if not self._screen or not timeline:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The option of the modules that run several others in one call."""
+"""The option of the bundles, which run several operations in one call."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ class ModuleDocFragment:
     DOCUMENTATION = r"""
 options:
   calls:
-    description: The modules and their arguments, as JSON. The format may change in any version.
+    description: The operations and their arguments, as JSON. The format may change in any version.
     type: str
     required: true
 attributes:

@@ -9,12 +9,12 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: fleet_calls
-short_description: (internal) Run several modules that keep a node's records in one call
+short_description: (internal) Run operations that keep a node's records
 version_added: 0.6.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Runs the calls of a step in order. Each behaves as its own module does; use those modules instead.
+  - Runs the calls of a step in order. Only the roles of this collection use it.
 extends_documentation_fragment: dbfleet.upgrade.calls
 """
 

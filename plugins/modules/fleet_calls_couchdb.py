@@ -9,12 +9,12 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: fleet_calls_couchdb
-short_description: (internal) Run several modules for CouchDB or Cloudant Local in one call
+short_description: (internal) Run operations for CouchDB, Cloudant Local or HAProxy
 version_added: 0.6.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Runs the calls of a step in order. Each behaves as its own module does; use those modules instead.
+  - Runs the calls of a step in order. Only the roles of this collection use it.
 extends_documentation_fragment: dbfleet.upgrade.calls
 """
 
@@ -45,6 +45,7 @@ def payload():
         cloudant_config,
         cloudant_config_info,
         cloudant_copies_info,
+        node_container,
         node_copies,
         node_handback,
         node_health_info,

@@ -9,12 +9,12 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: fleet_calls_influxdb
-short_description: (internal) Run several modules for InfluxDB in one call
+short_description: (internal) Run operations for InfluxDB
 version_added: 0.6.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Runs the calls of a step in order. Each behaves as its own module does; use those modules instead.
+  - Runs the calls of a step in order. Only the roles of this collection use it.
 extends_documentation_fragment: dbfleet.upgrade.calls
 """
 
@@ -45,11 +45,15 @@ def payload():
         influxdb2_node_info,
         influxdb_backup,
         influxdb_catch_up,
+        influxdb_convert_shards,
         influxdb_data_check,
         influxdb_data_verify,
         influxdb_node_info,
         influxdb_rehearsal,
+        influxdb_restart_info,
+        influxdb_snapshot_info,
         influxdb_trial,
+        node_container,
         node_copies,
         node_handback,
         node_health_info,

@@ -7,7 +7,7 @@
 measure surveys each node without removing anything. remove then cleans a node only if the surveys of that node and of
 every member of its cluster succeeded without blockers, also of the members outside the run: rolling back one node of a
 cluster may need the backups of all. Only the inventory says which hosts form a cluster. What a node may remove is
-decided there, by the module node_cleanup.
+decided there, by the operation node_cleanup.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ class Cleanup(Scope):
 
 
 def measure(cleanup: Cleanup) -> Facts:
-    """Survey the node. Return the lines to show, and the options for the cluster's members outside the run."""
+    """Survey the node. Return the lines to show, and the state directories of the members outside the run."""
     host = cleanup.host
     host_in_check_mode = host if host.check_mode else host.dry_run
     cleanup.survey = host_in_check_mode.attempt("node_cleanup", **cleanup.options)
@@ -66,11 +66,10 @@ def measure(cleanup: Cleanup) -> Facts:
     if doubt := _doubt(cleanup):
         cleanup.survey = {"failed": True, "msg": str(doubt)}
     state_dirs = _peer_state_dirs(cleanup)
-    accepted = {peer: ids_for(cleanup.accept_entries, [peer]) for peer in state_dirs}
     lines = []
     if host.check_mode and "removed" in cleanup.survey:
         lines = cleanup_listing(cleanup.survey, is_dry_run=True)
-    return {"lines": lines, "options": cleanup.options, "state_dirs": state_dirs, "accepted": accepted}
+    return {"lines": lines, "state_dirs": state_dirs}
 
 
 def _doubt(cleanup: Cleanup) -> FleetError | None:
@@ -113,6 +112,17 @@ def _peer_state_dirs(cleanup: Cleanup) -> dict[str, str]:
     default = STATE_DIR if is_from_inventory else cleanup.state_dir
     peers = cleanup_peers(host.name, host.hostvars, cleanup.variables["__cleanup_outside"])
     return {peer: host.hostvars[peer].get("fleet_state_dir", default) for peer in peers}
+
+
+def survey_peer(cleanup: Cleanup) -> Facts:
+    """Return the survey of the member outside the run to which the task is delegated."""
+    peer = cleanup.variables["item"]
+    options = {
+        **cleanup.options,
+        "state_dir": cleanup.variables["__cleanup_measured"]["state_dirs"][peer],
+        "accept": ids_for(cleanup.accept_entries, [peer]),
+    }
+    return cleanup.host.dry_run.attempt("node_cleanup", **options)
 
 
 def remove(cleanup: Cleanup) -> Facts:
@@ -175,7 +185,7 @@ def _has_setting(entries: Sequence[Facts]) -> bool:
     return any(entry["kind"] == former_formats.KIND for entry in entries)
 
 
-CLEANUP = Role("cleanup", Cleanup, (measure, remove))
+CLEANUP = Role("cleanup", Cleanup, (measure, survey_peer, remove))
 
 
 def cleanup_refusal(name: str, hostvars: Mapping[str, Facts], hosts: Sequence[str]) -> str:

@@ -4,7 +4,8 @@
 
 """Runs several operations in one module call, for the modules fleet_calls*.
 
-Each behaves as its own module would: it has the same validation, result and masking. They share a process, so that
+An operation is a file of this directory with SPEC, the arguments of AnsibleModule, and execute(params, check_mode).
+Each call is validated, and its result masked, as that of a module would be. The calls share a process, so that
 their code is compiled once. The calls run in order, and end early at a result that has one of its call's stops_at.
 """
 

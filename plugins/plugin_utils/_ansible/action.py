@@ -23,7 +23,8 @@ from ansible.utils.display import Display
 
 from ...module_utils._errors import FleetError, without_aliases
 from .._records import Result
-from .bundles import PREFIX
+from . import bundles
+from .bundles import PREFIX, Call
 from .delegation import use_own_login
 from .keepalive import SshSettings, digest, has_our_defaults
 from .processes import temporary_directory
@@ -166,7 +167,7 @@ class Action(Base):
     """An action whose task fails on a FleetError."""
 
     bundled_call: Callable[[str, Result], Result] | None = None
-    """Runs a module in a bundle. Only an action that a step calls has it."""
+    """Sends a call together with the step's queued ones. Only an action that a step calls on its node has it."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
         result: Result = super().run(tmp, task_vars)
@@ -189,11 +190,23 @@ class Action(Base):
         return without_aliases(arguments, spec)
 
     def _call(self, module: str, arguments: Result) -> Result:
-        """Return a module's result, also if it failed."""
+        """Return the result of a module or an operation, also if it failed."""
         if self.bundled_call and module.startswith(PREFIX):
             return self.bundled_call(module, arguments)
+        if bundles.is_internal(module):
+            call = Call(module, arguments, self._task.check_mode)
+            result = self._call(bundles.choose([module]), bundles.arguments([call]))
+            responses = bundles.responses_in(result)
+            return responses[0] if responses else result
         with hiding_file_content(self, module):
             return dict(self._execute_module(module_name=module, module_args=arguments, task_vars=self.task_vars))
+
+
+class PlainAction(Action):
+    """Sends an operation that has no action of its own to a delegate."""
+
+    def _run(self) -> Result:
+        return self._call(self._task.action, self._task.args)
 
 
 class ControllerAction(Action):

@@ -2,14 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs modules and sets facts from within an action.
+"""Runs modules and operations, and sets facts, from within an action.
 
 Each module runs through its usual action plugin, on a copy of the step's task. It therefore gets that task's
 connection, become, check mode and environment, and the module_defaults for its own name. The step's task is changed if
 any of its modules was, and shows their warnings and diffs. Text that is set as a fact is never evaluated as a template.
 
-Where bundles.py has a bundle for a module, that bundle runs in its place. The step's queued calls travel in the same
-bundle, and each gets its own result.
+An operation travels in a bundle, after any action of its own. The step's queued calls travel in the same bundle, and
+each gets its own result.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ import multiprocessing
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from functools import cached_property, partial
+from functools import partial
 from typing import Any, NamedTuple
 
 from ansible import constants as C
@@ -31,7 +31,7 @@ from ...module_utils._runtime import current
 from .._records import Facts, Result
 from .._records.container import Container
 from . import bundles, controller, delegation
-from .action import Action, Base, hiding_file_content, option_variables, templar_for
+from .action import Action, Base, PlainAction, hiding_file_content, option_variables, templar_for
 from .bundles import Call
 from .compatibility import ANSIBLE_CORE
 from .module_action import ModuleAction
@@ -39,8 +39,6 @@ from .processes import playbook_alive, playbook_pid
 
 INTERPRETER = "discovered_interpreter_python"
 NORMAL_ACTION = "ansible.legacy.normal"
-OF_ANY_MODULE = ("ansible_facts", "warnings", "deprecations")
-"""What Ansible adds to a bundle's result, such as the interpreter that it has discovered. The first call gets it."""
 
 
 class _Stopped(Exception):
@@ -58,8 +56,10 @@ class Target(NamedTuple):
 class Executor:
     """Runs modules as the action's own task would, and collects what Ansible shows of them."""
 
-    def __init__(self, action: Base, variables: dict[str, Any]) -> None:
+    def __init__(self, action: Base, variables: dict[str, Any], actions: Mapping[str, type[Action]]) -> None:
+        """actions: those of the operations, by the operation's name."""
         self._action = action
+        self._actions = {bundles.PREFIX + name: own_action for name, own_action in actions.items()}
         self._variables = variables
         self._delegates: dict[str, Target] = {}
         self._queued: Sequence[Call] = ()
@@ -84,7 +84,11 @@ class Executor:
                 self._delegates[delegate] = self._connect(task)
             target = self._delegates[delegate]
 
-        if not delegate and self._bundle_for([module]) and not _has_own_action(module):
+        if module in self._actions:
+            result = self._run_action(task, target, self._actions[module])
+        elif delegate and bundles.is_internal(module):
+            result = self._run_action(task, target, PlainAction)
+        elif not delegate and self._bundle_for([module]) and not _has_action_plugin(module):
             result = self._call_node(module, task.args, task.check_mode)
         else:
             result = self._run_action(task, target)
@@ -162,9 +166,7 @@ class Executor:
 
     def _bundle_for(self, modules: Iterable[str]) -> str:
         """Return the bundle that runs these modules on the step's node, or ""."""
-        if self._action._task.delegate_to:  # the delegate may have another product
-            return ""
-        return bundles.choose(modules, str(self._variables.get("fleet_role") or ""), self._direction)
+        return bundles.choose(modules, str(self._variables.get("fleet_role") or ""))
 
     def _call_node(self, module: str, arguments: Facts, check_mode: bool) -> Result:
         """Return a module's result, from a bundle if one has it. The arguments have their defaults already."""
@@ -185,9 +187,7 @@ class Executor:
         calls += further
         bundle = self._bundle_for(call.module for call in calls)
         result = self._run_module(bundle, bundles.arguments(calls), dry_run=False)
-        responses = [dict(response) for response in result.pop("responses", ())]
-        if responses:
-            responses[0].update({key: result[key] for key in OF_ANY_MODULE if key in result})
+        responses = bundles.responses_in(result)
         for call, response in zip(queued, responses, strict=False):
             self._deliver(call, response)
         return result, responses
@@ -222,11 +222,6 @@ class Executor:
         if not task.delegate_to:
             task.environment = [*(task.environment or []), *self._runtime_environment()]
         return task
-
-    @cached_property
-    def _direction(self) -> str:
-        run = self._variables["hostvars"]["localhost"].get("fleet_run") or {}
-        return str(run.get("direction", ""))
 
     def _run_action(self, task: Any, target: Target, create: Callable[..., Any] | None = None) -> Result:
         """Run an action, by default that of the task's module, and return its result."""
@@ -334,7 +329,9 @@ def _action_plugin_of(module: str) -> str:
     return NORMAL_ACTION
 
 
-def _has_own_action(module: str) -> bool:
+def _has_action_plugin(module: str) -> bool:
+    if bundles.is_internal(module):
+        return False
     # A step is set aside as a whole, so its modules do not need the action that does this for a task.
     return _action_plugin_of(module) not in (NORMAL_ACTION, "dbfleet.upgrade.resumable")
 

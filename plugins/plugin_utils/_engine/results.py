@@ -161,7 +161,7 @@ def _report_node(host: str, facts: Facts, plan_entry: PlanEntry) -> NodeResults:
     if "outcome" not in node:
         if outcome := _implied_outcome(facts, plan_entry):
             node["outcome"] = outcome
-    node["timeline"] = latest_timeline(facts)
+    node["timeline"] = list(facts.get("fleet_timeline") or ())
     return node
 
 
@@ -193,19 +193,3 @@ def _implied_outcome(facts: Facts, plan_entry: PlanEntry) -> Outcome:
     if plan_entry.get("state") == "nothing" and is_verified(facts):
         return nothing_to_do(plan_entry)
     return {}
-
-
-def latest_timeline(facts: Facts) -> list[Facts]:
-    """Return the newer copy of fleet_timeline: a task of node_journal sets ansible_facts, and a step a variable."""
-    ansible_facts = facts.get("ansible_facts") or {}
-    from_task = list(ansible_facts.get("fleet_timeline") or ())
-    from_step = list(facts.get("fleet_timeline") or ())
-    return max(from_task, from_step, key=_event_times)
-
-
-def _event_times(timeline: Sequence[Facts]) -> list[float]:
-    """Return the times at which phases started and ended, newest first."""
-    times = []
-    for phase in timeline:
-        times += [phase[key] for key in ("started", "ended") if phase.get(key)]
-    return sorted(times, reverse=True)

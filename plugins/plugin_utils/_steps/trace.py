@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from ...module_utils._errors import MASK
-from .._ansible.action import Base
+from .._ansible.action import Action, Base
 from .._ansible.bundles import Call
 from .._ansible.executor import Executor
 from .._records import Facts, Result
@@ -67,8 +67,10 @@ def _outcome(result: Result) -> str:
 class TracingExecutor(Executor):
     """Displays each call when it starts, in case it hangs, and when it ends."""
 
-    def __init__(self, action: Base, variables: dict[str, Any], step: Callable[..., object]) -> None:
-        super().__init__(action, variables)
+    def __init__(
+        self, action: Base, variables: dict[str, Any], actions: Mapping[str, type[Action]], step: Callable[..., object]
+    ) -> None:
+        super().__init__(action, variables, actions)
         self._code = step.__code__
 
     def run(self, module: str, arguments: Facts, dry_run: bool, delegate: str | None) -> Result:

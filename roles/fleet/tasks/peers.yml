@@ -4,12 +4,7 @@
 
 # Two runs that lock at the same moment see each other. The later run gives up, and the earlier one waits for that.
 - name: Read the locks of the peers
-  dbfleet.upgrade.node_lock:
-    state_dir: "{{ item.state_dir }}"
-    run_id: "{{ __fleet_run.id }}"
-    # Report expired locks too. The last step ignores them, unless their run was changing the peer.
-    ttl: 1000000000
-    break_lock: "{{ fleet_break_lock | bool }}"
+  dbfleet.upgrade.fleet_step: {step: fleet.read_peer_lock}
   delegate_to: "{{ item.name }}"
   loop: "{{ fleet_checked_peers }}"
   loop_control:
@@ -18,21 +13,12 @@
   until: not fleet_entered or __fleet_peer_locks.held_by.run_id | default('') <= __fleet_run.id
   retries: 24
   delay: 5
-  check_mode: true
-  changed_when: false
   failed_when: false
   ignore_errors: true
   ignore_unreachable: true
 
 - name: Read the state of the peers
-  dbfleet.upgrade.node_info:
-    package: "{{ item.package }}"
-    program: "{{ item.program }}"
-    service: "{{ item.service }}"
-    product: "{{ item.product }}"
-    others: "{{ item.others }}"
-    survey: false
-    state_dir: "{{ item.state_dir }}"
+  dbfleet.upgrade.fleet_step: {step: fleet.read_peer_state}
   delegate_to: "{{ item.name }}"
   loop: "{{ fleet_checked_peers }}"
   loop_control:

@@ -15,17 +15,12 @@
       register: __influxdb_rebalance_locked
 
     - name: Read the locks of the members outside this run
-      dbfleet.upgrade.node_lock:
-        state_dir: "{{ item.state_dir }}"
-        run_id: "{{ __influxdb_rebalance_run.id }}"
-        break_lock: "{{ fleet_break_lock | default(false) | bool }}"
+      dbfleet.upgrade.fleet_step: {step: influxdb_rebalance.read_outside_lock}
       delegate_to: "{{ item.name }}"
       loop: "{{ __influxdb_rebalance_locked.outside }}"
       loop_control:
         label: "{{ item.name }}"
       register: __influxdb_rebalance_outside_locks
-      check_mode: true
-      changed_when: false
       failed_when: false
       ignore_unreachable: true
 

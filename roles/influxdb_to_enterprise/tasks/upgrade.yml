@@ -3,10 +3,7 @@
   dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.begin_join}
 
 - name: Replace the server with an empty data node
-  dbfleet.upgrade.influxdb_join:
-    state: data_node
-    state_dir: "{{ fleet_state_dir }}"
-    plan: "{{ influxdb_to_enterprise_plan or omit }}"
+  dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.become_data_node}
 
 - name: Locate the server's directories
   dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.locate_directories}

@@ -246,6 +246,14 @@ def record_hook_failure(fleet: Fleet) -> None:
     journal_failure(fleet, hook, fleet.request["hooks"][hook])
 
 
+def mark_hooks_pending(fleet: Fleet) -> None:
+    """Write the marker that makes the next run repeat the remaining hooks, if this one is interrupted."""
+    content = fleet.run.id
+    if "before_node" not in fleet.hook_files and not Found(fleet.host).hooks:
+        content += " undrained"
+    fleet.host.call("node_note", path=f"{fleet.state_dir}/hooks-pending", content=content)
+
+
 def finish_hooks(fleet: Fleet) -> None:
     """Remove the marker that makes the next run repeat the hooks, unless it has to."""
     if fleet.lock_lost:

@@ -46,6 +46,8 @@ from . import container, earlier_runs, handback, host_checks, pulse, review, sel
 from .journal import announce
 from .restart import check_start
 
+NEVER_EXPIRES = 1_000_000_000
+"""A ttl that reports a peer's expired lock too. judge_peers ignores that, unless its run was changing the peer."""
 PROBE = (
     # Cloned virtual machines share their machine-id, so the boot id is used. Containers share that with their host, so
     # the root inode is added.
@@ -191,6 +193,29 @@ def _is_unwatched(facts: Facts) -> bool:
     """Return whether a node has the new version but gets no health checks, as when an earlier run upgraded it."""
     is_skipped = facts.get("fleet_plan_node") and not succeeded(facts["fleet_outcome"])
     return not is_skipped and not facts.get("fleet_is_watched")
+
+
+def read_peer_lock(fleet: Fleet) -> Facts:
+    """Return a test of the lock of the peer to which the task is delegated."""
+    peer: CheckedPeer = fleet.variables["item"]
+    return fleet.host.dry_run.attempt(
+        NODE_LOCK, state_dir=peer["state_dir"], run_id=fleet.run.id, ttl=NEVER_EXPIRES, break_lock=fleet.break_lock
+    )
+
+
+def read_peer_state(fleet: Fleet) -> Facts:
+    """Return the packages, the service and the records of the peer to which the task is delegated."""
+    peer: CheckedPeer = fleet.variables["item"]
+    return fleet.host.attempt(
+        "node_info",
+        package=peer["package"],
+        program=peer["program"],
+        service=peer["service"],
+        product=peer["product"],
+        others=peer["others"],
+        survey=False,
+        state_dir=peer["state_dir"],
+    )
 
 
 def _peer_results(fleet: Fleet, name: str) -> list[Any]:

@@ -143,6 +143,7 @@ PRODUCT = Product(
         rejoin.await_cluster,
         rejoin.compare_node,
         rejoin.catch_up,
+        rejoin.read_checkpoints,
         rejoin.compare_checkpoints,
         rejoin.apply_missed_security,
         rejoin.compare_service,

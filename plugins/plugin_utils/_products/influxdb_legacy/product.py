@@ -77,6 +77,7 @@ PRODUCT = Product(
         server.restart,
         server.restore_config,
         upgrade.record_wal_applied,
+        server.hold_stopped,
         server.require_stopped,
         upgrade.swap,
         upgrade.require_new_version,

@@ -60,14 +60,26 @@ class Carried:
     unread_settings: list[str] = field(default_factory=list)  # by the server's version
 
 
-def plan(join: Facts, texts: Mapping[str, str], options: Facts) -> tuple[str, dict[str, Any]]:
-    """Return the server's configuration, and the result of influxdb_join_rollback.
+@dataclass
+class RollbackPlan:
+    """Without a join, it is empty."""
 
-    texts has the files saved, joined and current. options are those of the module.
+    config: str | None = None  # None lets the node use its saved file
+    config_diff: str = ""  # with secrets masked
+    findings: list[Finding] = field(default_factory=list)
+    announced: list[Facts] = field(default_factory=list)  # the expected changes of the service
+    rollback: Facts = field(default_factory=dict)  # that option of influxdb_join, without config
+
+
+def plan(
+    join: Facts, texts: Mapping[str, str], environment: dict[str, str], users: list[Facts] | None, username: str
+) -> RollbackPlan:
+    """Plan the rollback from the files saved, joined and current.
+
+    users are the cluster's, or None if they are unknown. username is the one with which the run logs in to the server.
     """
     context = join["context"]
     oss_version = context["source"]
-    environment = options["environment"]
     units.require_readable_variables(oss_version, environment)
     carried = carry(texts["saved"], texts["joined"], texts["current"], oss_version)
     carried.unread_settings += _variables_of_later_versions(environment, oss_version)
@@ -81,18 +93,20 @@ def plan(join: Facts, texts: Mapping[str, str], options: Facts) -> tuple[str, di
     findings = [*change["findings"], *_setting_findings(carried, oss_version)]
     will_require_login = after["anonymous"][QUERY] == rule.REFUSED
     if will_require_login:
-        findings += _user_findings(join["metadata"], options["users"], options["username"])
-    result = {
-        "findings": findings,
-        "announced": change["announced"],
-        "config_diff": masked_diff(texts["current"], carried.text, "data node", "OSS"),
-        "rollback": {
+        findings += _user_findings(join["metadata"], users, username)
+    planned = RollbackPlan(
+        config_diff=masked_diff(texts["current"], carried.text, "data node", "OSS"),
+        findings=findings,
+        announced=change["announced"],
+        rollback={
             "ready": probe(http, "", join["timeout"]),
             "rollback_ready": probe(oss_http, oss_version, join["timeout"]),
             "context": {"http": http, "oss_http": oss_http, "api": {**context["api"], "ssl": oss_http["https"]}},
         },
-    }
-    return carried.text, result
+    )
+    if carried.text != texts["saved"]:
+        planned.config = carried.text
+    return planned
 
 
 # The configuration

@@ -68,6 +68,7 @@ PRODUCT = Product(
         join.stage_packages,
         join.stage_config,
         join.begin_join,
+        join.become_data_node,
         join.locate_directories,
         join.require_idle_peer,
         join.add_data_node,

@@ -190,6 +190,24 @@ def catch_up_unverified(db: CloudantDb, name: str) -> None:
         sync_over_http(db, name)
 
 
+def read_checkpoints(db: CloudantDb) -> Facts:
+    """Return the shard checkpoints of the member to which the task is delegated."""
+    _name, member = db.variables["item"]
+    # The certificate is issued for the node's name, and the server may not listen on loopback.
+    host = None
+    if db.ssl or db.local_address["host"] != "127.0.0.1":
+        host = member["host"]
+    return db.host.attempt(
+        "cloudant_copies_info",
+        host=host,
+        port=member["port"],
+        node_local_port=db.local_address.get("node_local_port"),
+        ssl=db.ssl,
+        name=member.get("name"),
+        **db.login_options,
+    )
+
+
 def compare_checkpoints(db: CloudantDb) -> None:
     """Check that the writes before this round have arrived, and otherwise wait for the next poll.
 

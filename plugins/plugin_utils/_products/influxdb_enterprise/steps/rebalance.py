@@ -108,6 +108,13 @@ def lock(db: Rebalance) -> Facts:
     return {"outside": _outside_members(db)}
 
 
+def read_outside_lock(db: Rebalance) -> Facts:
+    """Return a test of the lock of the member outside the run to which the task is delegated."""
+    member = db.variables["item"]
+    run_id = db.variables["__influxdb_rebalance_run"]["id"]
+    return db.host.dry_run.attempt(NODE_LOCK, state_dir=member["state_dir"], run_id=run_id, break_lock=db.break_lock)
+
+
 def _require_finished(name: str, tested: LockResult) -> None:
     """Fail if a test of a node's lock has found that of an interrupted change."""
     new_lock = tested["lock"]
@@ -201,4 +208,4 @@ def require_disk_space(db: Rebalance) -> None:
         )
 
 
-REBALANCE = Role("influxdb_rebalance", Rebalance, (begin, lock, plan, apply, require_disk_space))
+REBALANCE = Role("influxdb_rebalance", Rebalance, (begin, lock, read_outside_lock, plan, apply, require_disk_space))

@@ -147,6 +147,11 @@ def restore_config(db: InfluxLegacy) -> None:
     place_config(db, db.own_config)
 
 
+def hold_stopped(db: InfluxLegacy) -> None:
+    """Stop the service, and keep it stopped until the swap."""
+    db.host.call("node_hold", state="stopped", service=db.service, state_dir=db.fleet.state_dir)
+
+
 def require_stopped(db: InfluxLegacy) -> None:
     """Require that no server process is left, and record the stop for the other members."""
     if processes := node_info(db)["node"]["processes"]:

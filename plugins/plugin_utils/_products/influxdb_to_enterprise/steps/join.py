@@ -130,6 +130,11 @@ def _require_no_writes(db: ToEnterprise) -> None:
         )
 
 
+def become_data_node(db: ToEnterprise) -> None:
+    """Replace the server with an empty data node."""
+    db.host.call("influxdb_join", state="data_node", state_dir=db.fleet.state_dir, plan=db.plan or None)
+
+
 def locate_directories(db: ToEnterprise) -> None:
     """Read where the server's directories are now."""
     modules.read_join(db)

@@ -19,11 +19,12 @@ from .....module_utils._influxdb.api.timestamps import BILLION, format_time, par
 from .....module_utils._influxdb.join.record import JOINED
 from .....module_utils._verdict import ACCEPT_PARTIAL, objection
 from ...._node import outage
-from ...._records import Facts, Finding, Result
+from ...._records import Facts, Finding
 from ...._steps.errors import ModuleError
-from ...._steps.host import Host
+from ...._toml import slurp_text
 from ..join_checks import newer_write_findings, rollback_findings
 from ..join_facts import is_member
+from ..join_rollback import RollbackPlan, plan
 from ..migration import databases
 from ..scope import ToEnterprise, login
 from . import modules
@@ -35,17 +36,27 @@ UNREAD = (
 )
 
 
-def _carry_back_config(db: ToEnterprise, host: Host, users: list[Facts] | None = None) -> Result:
+def _plan_config(db: ToEnterprise, users: list[Facts] | None = None) -> RollbackPlan:
     """Read the progress of the join, and derive the server's configuration from the data node's."""
-    result = host.call(
-        "influxdb_join_rollback",
-        state_dir=db.fleet.state_dir,
-        environment=db.server["environment"],
-        username=db.server_user,
-        users=users,
-    )
-    db.set_join(result["join"])
-    return result
+    modules.read_join(db)
+    join = db.join
+    if not join.get("configs"):
+        return RollbackPlan()
+    texts = {}
+    for name, path in join["configs"].items():
+        texts[name] = slurp_text(db.host.slurp(path), path)
+    planned = plan(join, texts, db.server["environment"], users, db.server_user)
+    db.set_join({**join, "context": join["context"] | planned.rollback["context"]})
+    return planned
+
+
+def _stage_config(db: ToEnterprise, planned: RollbackPlan) -> str | None:
+    """Send the derived configuration to the node, and return its path. It is never a fact, because it may hold secrets."""
+    if not planned.rollback:
+        return None
+    rollback = {**planned.rollback, "config": planned.config}
+    prepared = db.host.call("influxdb_join", state="prepared", state_dir=db.fleet.state_dir, rollback=rollback)
+    return str(prepared["config"])
 
 
 def _cluster_users(db: ToEnterprise) -> list[Facts] | None:
@@ -62,12 +73,12 @@ def check_rollback(db: ToEnterprise) -> None:
     fleet = db.fleet
     is_finished = fleet.node["moved"]
     users = _cluster_users(db) if is_finished else None
-    carried = _carry_back_config(db, db.host.dry_run, users)
-    fleet.config = {"diff": carried["config_diff"]}
+    planned = _plan_config(db, users)
+    fleet.config = {"diff": planned.config_diff}
     findings = rollback_findings(db.join, db.cluster_info)
     # The rollback of an unfinished join returns to the service that clients knew, so it needs no acceptance.
     if is_finished:
-        findings += carried["findings"]
+        findings += planned.findings
         findings += _check_newer_writes(db)
     fleet.findings = findings
 
@@ -88,7 +99,7 @@ def _check_newer_writes(db: ToEnterprise) -> list[Finding]:
 
 def test_server_start(db: ToEnterprise) -> None:
     """Stage the server's configuration, and require that a test server of the old version starts with it."""
-    staged_config = _carry_back_config(db, db.host)["config"]
+    staged_config = _stage_config(db, _plan_config(db))
     service = db.server["service"]
     result = db.host.call(
         "influxdb_rehearsal",
@@ -111,7 +122,8 @@ def prepare_rollback(db: ToEnterprise) -> None:
 
     After an unfinished join, or if that service cannot be recorded, the server is later compared with its own baseline.
     """
-    carried = _carry_back_config(db, db.host)
+    planned = _plan_config(db)
+    staged_config = _stage_config(db, planned)
     db.fleet.untouched = not db.join
     if not db.join:  # it failed before it changed anything
         outage.end(db.fleet, 0.0)
@@ -119,9 +131,9 @@ def prepare_rollback(db: ToEnterprise) -> None:
     if db.join.get("phase") != JOINED:
         outage.begin(db.fleet)
         return
-    target = {"config": carried.get("config")}
+    target = {"config": staged_config}
     try:
-        observe_service(db, "recorded", is_server=False, target=target, announced=carried["announced"])
+        observe_service(db, "recorded", is_server=False, target=target, announced=planned.announced)
     except ModuleError as error:
         if error.facts.get("reason") == "unreachable":
             outage.begin(db.fleet, is_exact=False)

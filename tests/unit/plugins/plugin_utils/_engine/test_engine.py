@@ -305,7 +305,7 @@ def test_the_report_gets_what_is_known_and_nothing_else() -> None:
     hostvars: dict[str, dict[str, Any]] = {
         "a1": {
             "fleet_outcome": {"status": "done"},
-            "ansible_facts": {"fleet_timeline": [{"phase": "stage"}]},
+            "fleet_timeline": [{"phase": "stage"}],
             "ansible_password": "geheim",
         },
         "a2": {},

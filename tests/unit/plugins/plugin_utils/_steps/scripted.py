@@ -38,7 +38,7 @@ class Modules:
     def carry(self, earlier, call):
         calls = [*earlier, call]
         modules = [each.module for each in calls]
-        if any(bundles.choose(modules, role, "upgrade") for role in ("influxdb", "cloudant_db")):
+        if any(bundles.choose(modules, role) for role in ("influxdb", "cloudant_db")):
             self.send(calls)
 
     def send(self, calls):

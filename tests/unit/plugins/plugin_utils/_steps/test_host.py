@@ -5,7 +5,6 @@
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import latest_timeline
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
@@ -83,13 +82,6 @@ def test_a_skipped_start_is_explained():
     fleet, _modules = scripted(Fleet)
     with pytest.raises(FleetError, match="without --start-at-task"):
         _plan = fleet.run.plan
-
-
-@pytest.mark.parametrize("newer_is_cached", [False, True])
-def test_the_latest_timeline_wins_wherever_it_is(newer_is_cached):
-    older, newer = [{"started": 1.0, "ended": 2.0}, {"started": 2.0, "ended": 3.0}], [{"started": 9.0, "ended": None}]
-    cached, variable = (newer, older) if newer_is_cached else (older, newer)
-    assert latest_timeline({"ansible_facts": {"fleet_timeline": cached}, "fleet_timeline": variable}) == newer
 
 
 def test_a_flag_that_is_not_a_boolean_is_an_error():

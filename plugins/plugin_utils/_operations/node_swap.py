@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import uuid
 
-from ..module_utils._host.progress import Deadline
-from ..plugin_utils._ansible.follower import FollowingAction, crashed
-from ..plugin_utils._ansible.keepalive import RECONNECT_TIMEOUT
-from ..plugin_utils._records import Result
+from ...module_utils._host.progress import Deadline
+from .._ansible.follower import FollowingAction, crashed
+from .._ansible.keepalive import RECONNECT_TIMEOUT
+from .._records import Result
 
 STALL_TIMEOUT = 3600
 
@@ -57,7 +57,7 @@ OUTCOMES = {
 }
 
 
-class ActionModule(FollowingAction):
+class SwapAction(FollowingAction):
     module = "dbfleet.upgrade.node_swap"
     label = "version change"
     disconnect_note = "a version change that has begun continues by itself"
@@ -82,7 +82,7 @@ class ActionModule(FollowingAction):
         arguments = self._arguments
         if reconnecting:
             arguments = dict(arguments, wait=0)
-        if self._is_running and self.bundled_call:
+        if self._is_running:
             polled = self._call_poll("swap_poll", arguments, ("state_dir", "id", "run", "wait"))
             if not polled.get("needs_module"):
                 return polled

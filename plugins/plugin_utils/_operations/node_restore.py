@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import uuid
 
-from ..module_utils._errors import FleetError
-from ..module_utils._host.progress import Deadline
-from ..plugin_utils._ansible.follower import FollowingAction
-from ..plugin_utils._ansible.keepalive import RECONNECT_TIMEOUT
-from ..plugin_utils._records import Result
+from ...module_utils._errors import FleetError
+from ...module_utils._host.progress import Deadline
+from .._ansible.follower import FollowingAction
+from .._ansible.keepalive import RECONNECT_TIMEOUT
+from .._records import Result
 from .node_backup import describe
 
 STALL_TIMEOUT = 1800
@@ -22,7 +22,7 @@ RESUMPTIONS = 2
 """How often a killed job is resumed, as after a reboot: its node may be down."""
 
 
-class ActionModule(FollowingAction):
+class RestoreAction(FollowingAction):
     module = "dbfleet.upgrade.node_restore"
     label = "restore"
     disconnect_note = "the service may stay stopped until this run or the next finishes the restore"

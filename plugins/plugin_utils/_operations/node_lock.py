@@ -6,7 +6,7 @@
 
 A lock of this controller is stale exactly if its process has ended, and is never broken while that runs. The process of
 another controller cannot be seen. Its lock is stale once it has been inactive for ttl seconds, and break_lock takes it
-at any time. A lock that cannot be read needs break_lock. The takeover names the stale run, so that the module does not
+at any time. A lock that cannot be read needs break_lock. The takeover names the stale run, so that the operation does not
 take the lock from a third run that came in between.
 """
 
@@ -19,19 +19,19 @@ import platform
 from collections.abc import Callable
 from typing import Any
 
-from ..module_utils._errors import FleetError
-from ..module_utils._host.lock import ARGUMENTS, holder
-from ..plugin_utils._ansible import keeper
-from ..plugin_utils._ansible.action import Action
-from ..plugin_utils._ansible.processes import PROC, playbook_pid, start_of
-from ..plugin_utils._node import lock_commands
-from ..plugin_utils._records import Result
+from ...module_utils._errors import FleetError
+from ...module_utils._host.lock import ARGUMENTS, holder
+from .._ansible import keeper
+from .._ansible.action import Action
+from .._ansible.processes import PROC, playbook_pid, start_of
+from .._node import lock_commands
+from .._records import Result
 
 MODULE = "dbfleet.upgrade.node_lock"
 CONTROLLER_KEYS = ("host", "boot_id", "namespace")
 
 
-class ActionModule(Action):
+class LockAction(Action):
     def _run(self) -> Result:
         """Acquire or release the lock, and start or stop its renewal."""
         args = self._validate(ARGUMENTS)
@@ -53,7 +53,7 @@ class ActionModule(Action):
         return result
 
     def _call_with_takeover(self, args: Result) -> Result:
-        """Call the module, and call it again to take over a lock that is stale."""
+        """Call the operation, and call it again to take over a lock that is stale."""
         result = self._call(MODULE, dict(args, break_lock=False))
         if result.get("reason") != "lock-held":
             return result

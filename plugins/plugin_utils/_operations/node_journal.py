@@ -12,18 +12,17 @@ from typing import Any
 
 from ansible import constants as C
 
-from ..module_utils._host.journal import ARGUMENTS, mask_secrets
-from ..plugin_utils._ansible import console
-from ..plugin_utils._ansible.action import Action
-from ..plugin_utils._engine.results import latest_timeline
-from ..plugin_utils._records import Result
+from ...module_utils._host.journal import ARGUMENTS, mask_secrets
+from .._ansible import console
+from .._ansible.action import Action
+from .._records import Result
 
 COLORS = {"ok": C.COLOR_OK, "failed": C.COLOR_ERROR, "skipped": C.COLOR_SKIP, "note": C.COLOR_VERBOSE}
 MIN_SHOWN_SECONDS = 0.05
 """A shorter duration would be shown as 0.0 s."""
 
 
-class ActionModule(Action):
+class JournalAction(Action):
     def _run(self) -> Result:
         """Record the event, after the successful end of the former phase if one is named."""
         args = self._validate(ARGUMENTS)
@@ -46,8 +45,8 @@ class ActionModule(Action):
 
 
 def current_timeline(known: Mapping[str, Any], run_id: str) -> list[dict[str, Any]]:
-    """Return the timeline so far. A fact cache may still hold the one of an earlier run."""
-    return [dict(phase) for phase in latest_timeline(known) if phase.get("run_id") == run_id]
+    """Return the timeline so far. The fact may still hold that of an earlier run of the same playbook."""
+    return [dict(phase) for phase in known.get("fleet_timeline") or () if phase.get("run_id") == run_id]
 
 
 def advance(timeline: list[dict[str, Any]], args: dict[str, Any], now: float) -> tuple[list[dict[str, Any]], float]:

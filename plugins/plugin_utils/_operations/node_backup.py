@@ -8,12 +8,12 @@ from __future__ import annotations
 
 import uuid
 
-from ..module_utils._errors import FleetError
-from ..module_utils._host.progress import Deadline
-from ..plugin_utils._ansible.follower import FollowingAction
-from ..plugin_utils._ansible.keepalive import RECONNECT_TIMEOUT
-from ..plugin_utils._records import Facts, Result
-from ..plugin_utils._report.formatting import seconds, size
+from ...module_utils._errors import FleetError
+from ...module_utils._host.progress import Deadline
+from .._ansible.follower import FollowingAction
+from .._ansible.keepalive import RECONNECT_TIMEOUT
+from .._records import Facts, Result
+from .._report.formatting import seconds, size
 
 STALL_SECONDS = 600
 
@@ -28,7 +28,7 @@ def describe(progress: Facts) -> str:
     return line
 
 
-class ActionModule(FollowingAction):
+class BackupAction(FollowingAction):
     module = "dbfleet.upgrade.node_backup"
     label = "full backup"
     disconnect_note = "the backup stays unfinished unless the run continues"

@@ -6,21 +6,19 @@
 
 from __future__ import annotations
 
-from ..plugin_utils._ansible.action import Action
-from ..plugin_utils._records import Result
+from .._ansible.action import Action
+from .._records import Result
 
 NOT_AVAILABLE = "no-rollback-package"
-"""The module's reason if no source has the package."""
+"""The operation's reason if no source has the package."""
 
 
-class ActionModule(Action):
-    """See plugins/modules/node_package.py for the documentation."""
-
+class PackageAction(Action):
     def _run(self) -> Result:
         src = self.task.args.get("src")
         if not src:
             return self._stage()
-        # A shell command returns at once, whereas the module takes half a second.
+        # A shell command returns at once, whereas the operation takes half a second.
         if self.may_be_staged(str(self.task.args["dest"]), str(self.task.args.get("sha256") or "")):
             result = self._stage(sources=["file"])
             if result.get("reason") != NOT_AVAILABLE:
@@ -29,6 +27,6 @@ class ActionModule(Action):
         return self._stage(sources=["file"], path=uploaded)
 
     def _stage(self, **overrides: object) -> Result:
-        """Call the module with the task's arguments, except src, which only the controller can read."""
+        """Call the operation with the step's arguments, except src, which only the controller can read."""
         arguments = {key: value for key, value in self.task.args.items() if key != "src"}
         return self._call("dbfleet.upgrade.node_package", {**arguments, **overrides})
