@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import shutil
 import tempfile
 import time
 from contextlib import contextmanager
@@ -23,12 +24,14 @@ from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.datasets.telegraf import Telegraf
 
 TARGET = 1.25
+ACTION_PLUGINS = Path(__file__).parents[1] / "tools" / "action_plugins"
 
 
 def compare_routes(label, one, module, options, route_variable, repeat):
     """Print the median seconds of a playbook that only calls a module. route_variable names the direct route."""
     [node] = one.hosts
-    task = {f"dbfleet.upgrade.{module}": options, "delegate_to": "localhost"}
+    task = {"operation": {"name": module, "options": options}, "delegate_to": "localhost"}
+    shutil.copytree(ACTION_PLUGINS, one.folder / "action_plugins", dirs_exist_ok=True)
     playbook = one.folder / f"{module}.yml"
     playbook.write_text(json.dumps([{"hosts": node, "gather_facts": False, "tasks": [task]}]))
 

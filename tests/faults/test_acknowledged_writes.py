@@ -21,7 +21,7 @@ import test_influxdb_to_enterprise as migration
 import test_new_cluster as new_cluster
 from conftest import Fleet
 from runs import Run
-from triggers import SWAP, Moment, is_in, module, step, wait_for
+from triggers import SWAP, Moment, is_in, step, wait_for
 
 from dbfleet_lab.clients.couch_load import Load
 from dbfleet_lab.clients.influxdb_load import Writer
@@ -72,7 +72,7 @@ def test_influxdb_join(fleet: Start) -> None:
     one = join.simulated(fleet, "debian12")
     join.prepare(one)
     join.add_names(one)
-    with flood(one, "old1", module("influxdb_join")) as writers:
+    with flood(one, "old1", step("influxdb_to_enterprise.become_data_node")) as writers:
         run = one.move(fleet_accept=["clients-writing"])
         wait_for(run, step("influxdb_to_enterprise.locate_directories"))
     survived(run.wait(), writers, one.address("old1"), *(node.address for node in one.data_nodes()))

@@ -133,7 +133,7 @@ def test_host_name_mismatch_stops_the_run_while_the_old_version_serves(
 MARKS = [
     module("cloudant_maintenance"),
     step("cloudant_db.install"),
-    module("cloudant_copies_info"),
+    step("cloudant_db.read_checkpoints"),
     step("cloudant_db.clear_records"),
 ]
 

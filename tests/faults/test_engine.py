@@ -249,7 +249,6 @@ STEP_PLAY = """
   vars: {fleet_role: a play variable}
   module_defaults:
     group/dbfleet.upgrade.all: {}
-    dbfleet.upgrade.node_lock: {ttl: not a number}
   tasks:
     - import_role: {name: dbfleet.upgrade.fleet, tasks_from: settings}
       vars: {fleet_path: influxdb, fleet_hook_always: !unsafe "{{ 6 * 7 }}"}
@@ -260,10 +259,10 @@ STEP_PLAY = """
       delegate_to: localhost
       delegate_facts: true
     - import_role: {name: dbfleet.upgrade.fleet, tasks_from: stage}
-    - assert: {that: [fleet_plan_node.to == '1.4.3', "'ttl' in fleet_outcome.reason"]}
+      vars: {fleet_state_dir: /dev/null/state}
+    - assert: {that: [fleet_plan_node.to == '1.4.3', "'/dev/null' in fleet_outcome.reason"]}
     - import_role: {name: dbfleet.upgrade.fleet, tasks_from: stage}
       ignore_unreachable: true
-      module_defaults: {dbfleet.upgrade.node_lock: {ttl: 60}}
       vars: {ansible_connection: ssh, ansible_ssh_common_args: -o ProxyCommand=false}
     - assert: {that: "fleet_outcome.reason is search('(via|over) ssh')"}
 """
@@ -275,7 +274,7 @@ STEP_PLAY = """
 def test_a_step_sets_facts_as_set_fact_does_and_a_rescue_gets_those_of_a_failed_one(tmp_path, core):
     """How it does so differs between these versions.
 
-    The lock fails after the step has set a fact: first on its module_defaults, then on a lost connection that is ignored.
+    The lock fails after the step has set a fact: first on its directory, then on a lost connection that is ignored.
     ssh reports a closed connection or a broken pipe, depending on how soon its proxy command exits.
     """
     there, output = simulated.install(core, f"steps-{WORKER}"), tmp_path / "output.txt"

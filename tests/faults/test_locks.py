@@ -156,9 +156,9 @@ def test_a_lock_is_renewed_over_ssh_with_the_host_s_own_become_password(fleet, t
     lock = {"run_id": "r1", "state_dir": "{{ state }}"}
     keepers = f"pgrep -f {one.inventory.parent}/[p]lay.yml | wc -l"
     tasks = [
-        {"dbfleet.upgrade.node_lock": lock, "throttle": 1},
+        {"operation": {"name": "node_lock", "options": lock}, "throttle": 1},
         {"wait_for": {"path": "{{ state }}/journal.jsonl", "timeout": 90}},
-        {"dbfleet.upgrade.node_lock": {**lock, "state": "free"}},
+        {"operation": {"name": "node_lock", "options": {**lock, "state": "free"}}},
         # Only ansible-playbook and this task's worker remain.
         {"raw": f"until test $({keepers}) = 2; do sleep 0.2; done", "run_once": True, "timeout": 90},
     ]

@@ -38,7 +38,7 @@ def restore(one, state="started", code=0):
         "hosts": one.playbook,
         "become": True,
         "gather_facts": False,
-        "tasks": [{"dbfleet.upgrade.node_restore": options}],
+        "tasks": [{"operation": {"name": "node_restore", "options": options}}],
     }
     playbook = one.folder / "restore.yml"
     playbook.write_text(json.dumps([play]))

@@ -26,8 +26,8 @@ WATCHDOG = (
     "while sleep 0.3; do curl -s -m 30 http://127.0.0.1:{0}/ || {{ echo >> /root/fired; service {1} {2}; }}; done"
     " >/dev/null 2>&1 &"
 )
-WAITS = "journalctl --since @{} | grep -a 'node_hold.*state=idle' || true"
-"""Finds the call that waits for the package manager. A module logs its arguments on the node."""
+WAITS = "journalctl --since @{} | grep -a 'node_hold state=idle' || true"
+"""Finds the call that waits for the package manager. A bundle logs its calls on the node."""
 LEFT = "find /run/systemd/system /opt -name '*dbfleet-[hp]*' 2>/dev/null; dpkg-divert --list '*dbfleet*'"
 
 

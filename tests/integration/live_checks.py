@@ -11,9 +11,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe.
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.check import Check
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_service
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import influxdb_fingerprint, node_service
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import baseline
-from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_fingerprint
 from dbfleet_lab.loopback.influxd2 import Influxd2
 
 

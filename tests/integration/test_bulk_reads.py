@@ -24,7 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer.reader import Reader
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer.source import Place
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer.target import Target
-from ansible_collections.dbfleet.upgrade.plugins.modules.influxdb_fingerprint import OPTIONS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations.influxdb_fingerprint import OPTIONS
 from dbfleet_lab.loopback.influxd import Influxd
 from dbfleet_lab.loopback.influxdb_cluster import VARIABLE, LoopbackCluster
 

@@ -10,7 +10,6 @@ import json
 import re
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -18,18 +17,16 @@ from change import Change
 from examples import run_playbooks
 from test_service import ADMIN, InfluxdbObserver, Service, ids
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import influxdb_fingerprint
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
 from dbfleet_lab.loopback.influxd import Influxd
 
 RELEASED = Path(__file__).parents[1] / "fixtures" / "released"
-MODULE = "ansible_collections.dbfleet.upgrade.plugins.modules.influxdb_fingerprint"
 
 
 def differences(server, file):
     arguments = {"host": server.host, "port": server.port, "baseline": json.loads(file.read_text())}
-    output = subprocess.check_output(
-        [sys.executable, "-m", MODULE], input=json.dumps({"ANSIBLE_MODULE_ARGS": arguments}), text=True
-    )
-    return json.loads(output)["differences"]
+    return execute(influxdb_fingerprint, arguments, False)["differences"]
 
 
 def unpack(archive, directory):

@@ -190,6 +190,7 @@ def packed_once(collections: Path) -> dict[str, str]:
     shared.mkdir(exist_ok=True)
     return {
         "ANSIBLE_CALLBACK_PLUGINS": str(plugins),
+        "ANSIBLE_ACTION_PLUGINS": str(plugins.with_name("action_plugins")),
         "ANSIBLE_CALLBACKS_ENABLED": "packed_once",
         "DBFLEET_PACKED": str(shared),
     }

@@ -14,7 +14,8 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.action import fleet_step, node_swap
+from ansible_collections.dbfleet.upgrade.plugins.action import fleet_step
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._operations import node_swap
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.normalize import PHASES
 
 ROOT = Path(__file__).resolve().parents[2]

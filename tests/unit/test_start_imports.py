@@ -29,20 +29,24 @@ def loaded_by(name):
 @pytest.mark.parametrize(
     ("module", "needed", "unwanted"),
     [
-        ("node_service", "_service.baseline", {"_couchdb", "_influxdb", "_haproxy", "_packages"}),
         (
-            "node_swap",
+            "module_utils._operations.node_service",
+            "_service.baseline",
+            {"_couchdb", "_influxdb", "_haproxy", "_packages"},
+        ),
+        (
+            "module_utils._operations.node_swap",
             "_swap.run",
             {"_couchdb", "_container", "_influxdb.conversion.conversion", "_influxdb.metastore", "_influxdb.formats"},
         ),
-        ("influxdb_data_check", "_influxdb.verify.check", {"_service", "_packages", "_influxdb.observe"}),
-        ("influxdb_data_verify", "_influxdb.verify.verify", {"_service", "_packages", "_influxdb.server"}),
-        ("fleet_calls_influxdb", "_operations.calls", {"_influxdb", "_swap", "_service", "_packages"}),
-        ("influxdb_trial", "_influxdb.trial.control", {"_packages", "_influxdb.trial.worker"}),
+        ("modules.influxdb_data_check", "_influxdb.verify.check", {"_service", "_packages", "_influxdb.observe"}),
+        ("modules.influxdb_data_verify", "_influxdb.verify.verify", {"_service", "_packages", "_influxdb.server"}),
+        ("modules.fleet_calls_influxdb", "_operations.calls", {"_influxdb", "_swap", "_service", "_packages"}),
+        ("modules.influxdb_trial", "_influxdb.trial.control", {"_packages", "_influxdb.trial.worker"}),
     ],
 )
 def test_a_module_loads_only_what_every_call_needs(module, needed, unwanted):
-    loaded = loaded_by(f"modules.{module}")
+    loaded = loaded_by(module)
     assert needed in loaded
     assert loaded & unwanted == set()
 

@@ -34,7 +34,7 @@ def main():
 
     module = AnsibleModule(ARGUMENTS, supports_check_mode=True)
     calls = native(json.loads(module.params["calls"]))
-    module.log("Calls: " + ", ".join(call["module"] for call in calls))
+    module.log("Calls: " + ", ".join(_label(call) for call in calls))
     with scratch.sharing():
         responses = run_calls(calls, module.check_mode)
     for response in responses:
@@ -42,6 +42,14 @@ def main():
             module.warn(warning)
     module.no_log_values = set()  # each response is masked already
     module.exit_json(changed=any(response.get("changed") for response in responses), responses=responses, invocation={})
+
+
+def _label(call):
+    # type: (Dict[str, Any]) -> str
+    """Name a call in the node's log, without the arguments that may be secret."""
+    if "state" in call["arguments"]:
+        return "{0} state={1}".format(call["module"], call["arguments"]["state"])
+    return call["module"]
 
 
 def run_calls(calls, check_mode):

@@ -24,12 +24,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.migrate i
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import security_sync
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import jobs, search
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import cloudant_baseline
-from ansible_collections.dbfleet.upgrade.plugins.modules import (
-    cloudant_cluster_info,
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import (
+    cloudant_baseline,
     cloudant_security_sync,
-    cloudant_sync,
 )
+from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_cluster_info, cloudant_sync
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster.differences import (
     Assessment,
 )

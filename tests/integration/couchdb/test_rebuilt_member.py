@@ -16,11 +16,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import connect_locally
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup import header, view_builds
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import erlang_cookie
-from ansible_collections.dbfleet.upgrade.plugins.modules import (
-    cloudant_cluster_info,
-    cloudant_security_sync,
-    cloudant_sync,
-)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import cloudant_security_sync
+from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_cluster_info, cloudant_sync
 from dbfleet_lab.couch_binaries import NEW
 from dbfleet_lab.loopback import couchdb
 from dbfleet_lab.shell import wait_until

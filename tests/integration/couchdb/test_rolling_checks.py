@@ -23,12 +23,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import
     cloudant_baseline,
     cloudant_config,
     cloudant_config_info,
+    cloudant_security_sync,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal, new_record
 from ansible_collections.dbfleet.upgrade.plugins.modules import (
     cloudant_cluster_info,
     cloudant_node_info,
-    cloudant_security_sync,
     cloudant_sync,
     couchdb_maintenance,
 )

@@ -18,8 +18,10 @@ from ansible.playbook.task import Task
 
 from ansible_collections.dbfleet.upgrade.plugins.action import fleet_plan, fleet_report
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_state
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._operations import (
+    test_influxdb_legacy_fingerprint as legacy,
+)
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.modules import test_influxdb_legacy_fingerprint as legacy
 
 RELEASED = Path(__file__).parents[2] / "fixtures" / "released"
 # The recorded digest of the backup includes its owner, root.

@@ -14,14 +14,17 @@ from ansible.playbook.task import Task
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import follower
 
 
-def run_action(plugin, args, call, lines, clock=lambda: 0.0, sleep=lambda _: None, reset=None, alive=lambda: True):
+def run_action(
+    action_class, args, call, lines, clock=lambda: 0.0, sleep=lambda _: None, reset=None, alive=lambda: True
+):
     """Return the task's result. call receives the module's arguments, and lines the output without host and label."""
     task = Task()
     task.args, task.check_mode, task.async_val = args, False, 0
     connection = Mock(transport="ssh", reset=reset or Mock())
-    action = plugin.ActionModule(task, connection, None, None, Mock(), None)
+    action = action_class(task, connection, None, None, Mock(), None)
     action.clock, action.sleep = clock, sleep
-    action._execute_module = lambda module_name, module_args, task_vars: call(module_args)
+    if call:
+        action._call = lambda _module, arguments: dict(call(arguments))
 
     def display(line):
         assert line.startswith(f"db1  {action.label}: ")

@@ -25,15 +25,17 @@ PLAYBOOK = """
   module_defaults:
     group/dbfleet.upgrade.all: {url: "{{ server }}/group"}
   tasks:
-    - assert: {that: "'ansible_collections.dbfleet.upgrade.plugins.modules.http_info' is imported"}
-    - dbfleet.upgrade.http_info:
-    - http_info:
-    - http_info:
-      module_defaults:
-        dbfleet.upgrade.http_info: {url: "{{ server }}/own"}
-        dbfleet.upgrade.influxdb_info: {gather: [version]}
-    - http_info: {url: "{{ server }}/subprocess"}
-      environment: {ANY: value}
+    - assert: {that: "'ansible_collections.dbfleet.upgrade.plugins.modules.haproxy_info' is imported"}
+    - ignore_errors: true  # the server is no HAProxy
+      block:
+        - dbfleet.upgrade.haproxy_info:
+        - haproxy_info:
+        - haproxy_info:
+          module_defaults:
+            dbfleet.upgrade.haproxy_info: {url: "{{ server }}/own"}
+            dbfleet.upgrade.influxdb_info: {gather: [version]}
+        - haproxy_info: {url: "{{ server }}/subprocess"}
+          environment: {ANY: value}
 """
 IMPORTED = """
 import sys
@@ -74,7 +76,7 @@ def test_a_playbook_imports_the_modules_before_it_forks_and_applies_their_defaul
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self):
-            paths.append(self.path)
+            paths.append(self.path.partition(";")[0])
             self.send_response(204)
             self.end_headers()
 

@@ -67,7 +67,9 @@ class Node:
 
         args = {"nodes": [{"host": "a"}], "stall_timeout": 60, "limit": limit}
         with patch.object(cloudant_sync, "fail_if_behind", lambda result, _waited: result):  # tested separately
-            return run_action(cloudant_sync, args, call, self.said, lambda: self.time, self.sleep, alive=driven)
+            return run_action(
+                cloudant_sync.ActionModule, args, call, self.said, lambda: self.time, self.sleep, alive=driven
+            )
 
 
 def test_polls_until_in_sync_and_shows_progress() -> None:

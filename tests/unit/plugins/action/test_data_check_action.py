@@ -25,7 +25,7 @@ def complete(checkpoint, *results):
             raise left[0]
         return left.pop(0)
 
-    run_action(influxdb_data_check, {"checkpoint": checkpoint}, call, lines)
+    run_action(influxdb_data_check.ActionModule, {"checkpoint": checkpoint}, call, lines)
     return calls, lines
 
 
@@ -60,7 +60,7 @@ def test_the_action_resumes_and_shows_rate_and_time_left():
         }
         return {"progress": progress, **({"damage": []} if arguments else {"resume": "state"})}
 
-    result = run_action(influxdb_data_check, {}, call, lines, lambda: 20.0 * len(calls))
+    result = run_action(influxdb_data_check.ActionModule, {}, call, lines, lambda: 20.0 * len(calls))
     assert (calls, result["damage"]) == ([{}, {"resume": "state"}], [])
     assert lines[0] == "1/2 shards, 20.0 of 40.0 MiB, 1 MiB/s, about 20 s left"
 
@@ -68,7 +68,7 @@ def test_the_action_resumes_and_shows_rate_and_time_left():
 @pytest.mark.parametrize("plugin", [influxdb_data_check, influxdb_trial])
 def test_a_crashed_module_is_not_called_again(plugin):
     results = [{"failed": True, "module_stdout": ""}]
-    assert run_action(plugin, {}, lambda _arguments: results.pop(), [])["failed"]
+    assert run_action(plugin.ActionModule, {}, lambda _arguments: results.pop(), [])["failed"]
 
 
 def test_a_trial_shows_its_phases_and_repeats_a_call_that_was_cut_off():
@@ -82,6 +82,6 @@ def test_a_trial_shows_its_phases_and_repeats_a_call_that_was_cut_off():
             raise AnsibleConnectionFailure("lost")
         return result
 
-    assert run_action(influxdb_trial, {}, call, lines) == {"differences": []}
+    assert run_action(influxdb_trial.ActionModule, {}, call, lines) == {"differences": []}
     assert calls == [None, "a", "a", "b"]
     assert (lines[0], lines[-1]) == ("start", "verify, 0/2 shards")

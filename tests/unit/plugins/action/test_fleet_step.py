@@ -36,16 +36,17 @@ def run(executor, original=PlaybookExecutor.run):
     return original(executor)
 
 def queued(fleet):
-    note = lambda name: dict(path=sys.path[0] + "/" + name)
+    note = lambda name: dict(path=sys.path[0] + "/" + name, content="1")
     fleet.host.dry_run.call_later("node_note", **note("dry"))
     fleet.host.call_later("node_note", **note("carried"))
+    fleet.host.call_later("node_copies", paths=[note("carried")["path"]])
     fleet.host.call("node_journal", state_dir=sys.path[0] + "/state", run_id="r", phase="backup", state="ok")
     assert fleet.host.exists(note("carried")["path"]) and not fleet.host.exists(note("dry")["path"])
     assert fleet.host.read_json(note("carried")["path"]) == 1 and "content" not in fleet.host.slurp(note("dry")["path"])
     by_module = fleet.host.call("ansible.builtin.slurp", src=note("carried")["path"])
     assert fleet.host.exists(note("carried")["path"]) and not fleet.host.exists(note("dry")["path"])
     assert all(fleet.host.slurp(by_module["source"])[key] == by_module[key] for key in ("source", "content"))
-    fleet.host.call_later("node_note", path="/dev/null/impossible")
+    fleet.host.call_later("node_note", path="/dev/null/impossible", content="")
     fleet.host.attempt("node_lock", state_dir=sys.path[0] + "/unreached", run_id="r")
 
 PlaybookExecutor.run = run
@@ -98,9 +99,9 @@ def test_a_missing_name_stops_the_run_before_any_change(tmp_path, name):
 
 @pytest.mark.slow
 def test_queued_calls_share_a_module_and_keep_their_defaults_and_check_modes(tmp_path):
-    defaults = {"dbfleet.upgrade.node_note": {"content": "{{ 0 + 1 }} "}}
+    defaults = {"dbfleet.upgrade.node_copies": {"dest": "{{ playbook_dir }}/copies"}}
     task = {"dbfleet.upgrade.fleet_step": {"step": "fleet.queued"}, "module_defaults": defaults}
     said = run(tmp_path, [task], "-vvv")
     assert re.findall(r"Using module file \S+/(\w+)\.py", said) == ["fleet_calls", "slurp", "fleet_calls"]
-    assert (tmp_path / "state" / "journal.jsonl").exists()
+    assert (tmp_path / "state" / "journal.jsonl").exists() and (tmp_path / "copies").exists()
     assert "/dev/null" in said.rpartition("FAILED!")[2] and not (tmp_path / "unreached").exists()

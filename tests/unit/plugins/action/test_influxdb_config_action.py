@@ -64,9 +64,10 @@ class Node(influxdb_config.ActionModule):
     ) -> dict[str, Any]:
         if module_name == "ansible.legacy.slurp":
             return self._expand_and_read(module_args["src"])
-        assert module_name == "dbfleet.upgrade.node_note"
-        assert module_args["encoding"] == "base64", "ansible-core 2.22 would redact the text in the diff"
-        return self._note(module_args["path"], base64.b64decode(module_args["content"]))
+        [call] = json.loads(module_args["calls"])
+        assert (module_name, call["module"]) == ("dbfleet.upgrade.fleet_calls", "node_note")
+        note = call["arguments"]
+        return {"responses": [self._note(note["path"], base64.b64decode(note["content"]))]}
 
     def read_file(self, path: str) -> bytes:
         data = self.files.get(path, b"none")

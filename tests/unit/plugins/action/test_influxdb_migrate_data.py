@@ -90,7 +90,7 @@ class Node:
             return self.ask(arguments["limit"], arguments["start"])
 
         fakes = (lambda: self.time, self.sleep, self.reset, self.driven)
-        return run_action(influxdb_migrate_data, {"stall_timeout": 3600, **args}, call, self.said, *fakes)
+        return run_action(influxdb_migrate_data.ActionModule, {"stall_timeout": 3600, **args}, call, self.said, *fakes)
 
 
 def test_polls_until_finished_and_combines_the_results() -> None:

@@ -46,7 +46,7 @@ def follow(answers: list[Any], limit: float) -> tuple[dict[str, Any], list[str],
         time[0] += seconds
 
     args = {"data_nodes": [{"host": "data1"}], "limit": limit}
-    return run_action(influxdb_transfer, args, call, said, lambda: time[0], sleep), said, asked
+    return run_action(influxdb_transfer.ActionModule, args, call, said, lambda: time[0], sleep), said, asked
 
 
 def test_a_transfer_is_followed_over_a_lost_connection() -> None:
@@ -75,7 +75,7 @@ def test_a_late_comparison_does_not_promise_that_a_new_run_joins_it() -> None:
     late = answer(1, failed=True, reason="limit", msg="After 20 seconds")
     seconds = iter(range(0, 1000, 7))
     args = {"data_nodes": [{"host": "data1"}], "limit": 14.0}
-    result = run_action(influxdb_compare, args, lambda _arguments: dict(late), [], lambda: next(seconds))
+    result = run_action(influxdb_compare.ActionModule, args, lambda _arguments: dict(late), [], lambda: next(seconds))
     assert "run again, which restarts the comparison" in result["msg"]
 
 

@@ -6,11 +6,12 @@
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.action import influxdb_trial, node_swap
+from ansible_collections.dbfleet.upgrade.plugins.action import influxdb_trial
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._operations import node_swap
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import run_action
 
-SWAP = (node_swap, "node_swap", "swap_poll", {"finished": False, "run": "r"}, {"finished": True})
-TRIAL = (influxdb_trial, "influxdb_trial", "trial_poll", {"resume": "yes", "phase": "starting"}, {})
+SWAP = (node_swap.SwapAction, "node_swap", "swap_poll", {"finished": False, "run": "r"}, {"finished": True})
+TRIAL = (influxdb_trial.ActionModule, "influxdb_trial", "trial_poll", {"resume": "yes", "phase": "starting"}, {})
 
 
 @pytest.mark.parametrize(("plugin", "module", "poll", "running", "done"), [SWAP, TRIAL])
@@ -22,7 +23,7 @@ def test_the_module_is_called_again_only_if_the_poll_needs_it(monkeypatch, plugi
         calls.append((name.rpartition(".")[2], arguments))
         return dict(results.pop(0))
 
-    monkeypatch.setattr(plugin.ActionModule, "bundled_call", bundled_call)
+    monkeypatch.setattr(plugin, "bundled_call", bundled_call)
     arguments = {"state_dir": "/state", "interval": 12, "token": "t", "conversion": {"password": "p"}}
     run_action(plugin, arguments, None, [])
     assert [name for name, _arguments in calls] == [module, poll, poll, module, poll]
@@ -34,5 +35,5 @@ def test_a_trial_prints_each_status_once():
     phases = ["start-up", "start-up", "probes", "probes"]
     results = [*({"resume": "yes", "phase": phase} for phase in phases), {}]
     lines = []
-    run_action(influxdb_trial, {}, lambda _arguments: results.pop(0), lines)
+    run_action(influxdb_trial.ActionModule, {}, lambda _arguments: results.pop(0), lines)
     assert lines == ["start-up", "probes"]

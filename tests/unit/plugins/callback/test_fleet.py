@@ -15,8 +15,9 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.action import cloudant_sync, influxdb_migrate_data, node_swap
+from ansible_collections.dbfleet.upgrade.plugins.action import cloudant_sync, influxdb_migrate_data
 from ansible_collections.dbfleet.upgrade.plugins.callback.fleet import PROGRESS
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._operations import node_swap
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import screen
 
 pytestmark = pytest.mark.slow

@@ -16,7 +16,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import damage, location, manifest, overview
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import declared_mounts
-from ansible_collections.dbfleet.upgrade.plugins.modules import node_backup
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_backup
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._backup.test_full_backup import Site
 
 WHOLE = {"method": "started", "damage": []}
@@ -32,7 +32,7 @@ def site(tmpdir):
 
 def listing(site, host="db1", source=None):
     options = {"state": "listed", "directory": site.options["directory"], "host": host, "source": source}
-    return node_backup.back_up(options, True)
+    return node_backup.execute(options, True)
 
 
 def states(site):

@@ -12,7 +12,12 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import ProbeResult
-from ansible_collections.dbfleet.upgrade.plugins.modules.http_watch import WatchFiles, is_alive, stopped, watch
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations.http_watch import (
+    WatchFiles,
+    is_alive,
+    stopped,
+    watch,
+)
 
 UP = ProbeResult(200, "", "")
 MAINTENANCE = ProbeResult(404, "", "")

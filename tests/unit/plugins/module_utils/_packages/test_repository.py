@@ -14,10 +14,10 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result, run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_package_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import repository, staging
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import Debs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.rebuild import Rpms
-from ansible_collections.dbfleet.upgrade.plugins.modules import node_package_info
 
 WANTED = staging.Wanted("influxdb", "1.4.3", "amd64", None, False)
 MADISON = "  influxdb |    1.4.3-1 | http://mirror.example/influx stable/main amd64 Packages\n"

@@ -45,13 +45,10 @@ def test_a_bundle_packs_the_operations_that_are_sent_to_it(bundle):
     [
         ("fleet_calls_couchdb", {"couchdb"}),
         ("fleet_calls_influxdb", {"influxdb"}),
-        ("node_health_info", {"couchdb", "influxdb"}),
-        ("node_service", {"couchdb", "influxdb"}),
-        ("node_swap", {"couchdb", "influxdb"}),
     ],
 )
 def test_a_module_packs_the_products_that_it_serves(module, products):
-    packed = {Path(name).name for name in payload(module) if Path(name).parent.name == "products"}
+    packed = {Path(name).name for name in payload(module) if name.startswith("_operations/products/")}
     assert packed == products | {"selection"}
 
 
@@ -72,17 +69,25 @@ def test_other_bundles_have_nothing_of_couchdb(bundle):
 
 
 @pytest.mark.parametrize(
-    ("modules", "role", "direction", "bundle"),
+    ("modules", "role", "bundle"),
     [
-        (["node_journal", "node_copies"], "influxdb", "upgrade", "fleet_calls"),
-        (["node_journal", "node_swap"], "influxdb2", "rollback", "fleet_calls_influxdb"),
-        (["node_swap"], "cloudant_lb", "recover", "fleet_calls_couchdb"),
-        (["node_lock"], "", "restore", "fleet_calls"),
-        (["influxdb_node_info"], "influxdb", "status", ""),
-        (["influxdb_node_info"], "cloudant_db", "upgrade", ""),
-        (["node_journal", "node_hold"], "influxdb", "upgrade", ""),
+        (["node_journal", "node_copies"], "influxdb", "fleet_calls"),
+        (["node_journal", "node_hold"], "influxdb", "fleet_calls_host"),
+        (["node_journal", "node_swap"], "influxdb2", "fleet_calls_influxdb"),
+        (["node_swap"], "cloudant_lb", "fleet_calls_couchdb"),
+        (["node_package"], "", "fleet_calls_other"),
+        (["influxdb_node_info"], "", "fleet_calls_influxdb"),
+        (["node_swap", "node_hold"], "influxdb", ""),
+        (["influxdb_info"], "influxdb", ""),
     ],
 )
-def test_the_smallest_bundle_that_has_all_modules_is_chosen(modules, role, direction, bundle):
-    chosen = bundles.choose([bundles.PREFIX + name for name in modules], role, direction)
+def test_the_smallest_bundle_that_has_all_operations_is_chosen(modules, role, bundle):
+    chosen = bundles.choose([bundles.PREFIX + name for name in modules], role)
     assert chosen.removeprefix(bundles.PREFIX) == bundle
+
+
+def test_every_operation_is_in_a_bundle_and_only_the_public_ones_are_modules():
+    operations = {file.stem for file in (PLUGINS / "module_utils" / "_operations").glob("*.py")} - {"calls"}
+    modules = {file.stem for file in (PLUGINS / "modules").glob("*.py")}
+    assert operations == bundles.INTERNAL | bundles.PUBLIC
+    assert operations & modules == bundles.PUBLIC

@@ -14,7 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.executor 
 
 @pytest.mark.skipif(ANSIBLE_CORE >= (2, 19), reason="later versions trust no result")
 def test_text_from_a_node_is_never_a_template():
-    published = Executor(SimpleNamespace(_task=SimpleNamespace()), {}).publish(
+    published = Executor(SimpleNamespace(_task=SimpleNamespace()), {}, {}).publish(
         {"lines": ["{{ a }}"]}, {"fact": {"key": "{{ b }}"}}
     )
     assert published["lines"][0].__UNSAFE__ and published["ansible_facts"]["fact"]["key"].__UNSAFE__
@@ -24,7 +24,7 @@ class Reconnecting(Executor):
     """Has one bundle for all modules, and an action whose first call is lost. sent lists each call's modules."""
 
     def __init__(self):
-        super().__init__(None, {})
+        super().__init__(None, {}, {})
         self.sent = []
 
     def run(self, module, arguments, dry_run, delegate):

@@ -22,7 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.time
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint.buckets import batches
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint.fingerprint import fingerprint
-from ansible_collections.dbfleet.upgrade.plugins.modules.influxdb_fingerprint import OPTIONS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations.influxdb_fingerprint import OPTIONS
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.responses import Response, client_of
 
 NOW, END = 100000, 604800

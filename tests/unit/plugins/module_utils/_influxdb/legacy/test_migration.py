@@ -19,11 +19,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.c
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.connection import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.migration import Migration, go_duration
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.storage import Storage
-from ansible_collections.dbfleet.upgrade.plugins.modules import (
-    influxdb_legacy_info,
-    influxdb_migrate_data,
-    influxdb_migrated_shards,
-)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import influxdb_migrated_shards
+from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_legacy_info, influxdb_migrate_data
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.legacy import data_directory as real
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.legacy.server import (
     PASSWORD,
@@ -510,7 +507,7 @@ def test_a_delegated_task_is_told_where_to_run(setting, tmp_path):
     elsewhere = str(tmp_path / "none")
     params = setting.params(data_dir=elsewhere, gather=["storage"], state="present")
     [of_info] = influxdb_legacy_info.execute(params, False)["warnings"]
-    [of_shards] = influxdb_migrated_shards.manage(params, False)["warnings"]
+    [of_shards] = influxdb_migrated_shards.execute(params, False)["warnings"]
     setting.node.release = ""  # the delegate has no server either
     assert str(setting.failure(data_dir=elsewhere)) == of_info == of_shards
     assert "on the server's host" in of_info

@@ -55,7 +55,7 @@ def over_http(busy, _monkeypatch):
 
     nodes = [{"host": name.partition("@")[2]} for name in busy.cluster.names]
     arguments = {"nodes": nodes, "node": C, "stall_timeout": STALL_SECONDS}
-    result = run_action(cloudant_sync, arguments, call, [], busy.clock, busy.sleep)
+    result = run_action(cloudant_sync.ActionModule, arguments, call, [], busy.clock, busy.sleep)
     if result.get("failed"):
         raise FleetError(result["msg"])
 

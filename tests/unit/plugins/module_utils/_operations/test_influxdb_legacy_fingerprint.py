@@ -33,10 +33,10 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy i
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.client import Client, Response
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.fingerprint import fingerprint
-from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_legacy_fingerprint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import influxdb_legacy_fingerprint
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "..", "..", "lab", "simulators", "influxdb_legacy"))
+sys.path.insert(0, os.path.join(HERE, "..", "..", "..", "..", "lab", "simulators", "influxdb_legacy"))
 
 from influxdb_sim.api import Api  # noqa: E402 (found by the line above)
 from influxdb_sim.config import Config  # noqa: E402

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.dbfleet.upgrade.plugins.action import node_package
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.keepalive import digest
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._operations import node_package
 
 MISSING = {"failed": True, "reason": "no-rollback-package", "msg": "cannot be had"}
 KEPT = {"changed": False, "path": "/var/lib/dbfleet/stage/influxdb_1.4.3-1_amd64.deb"}
@@ -19,7 +19,7 @@ UPLOADED = f"/tmp/task/package-{digest('/home/a.deb')[:8]}.deb"
 WANTED = {"name": "influxdb", "version": "1.4.3", "dest": "/var/lib/dbfleet/stage", "sha256": "6b"}
 
 
-class Node(node_package.ActionModule):
+class Node(node_package.PackageAction):
     """The action with a node that gives these answers."""
 
     has_packages = True
@@ -32,9 +32,7 @@ class Node(node_package.ActionModule):
         self.asked: list[dict[str, Any]] = []
         self.copied: list[tuple[str, str]] = []
 
-    def _execute_module(
-        self, module_name: str, module_args: dict[str, Any], task_vars: dict[str, Any]
-    ) -> dict[str, Any]:
+    def _call(self, module_name: str, module_args: dict[str, Any]) -> dict[str, Any]:
         assert module_name == "dbfleet.upgrade.node_package"
         self.asked.append(module_args)
         return self.answers.pop(0)

@@ -8,7 +8,7 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.modules import node_hold
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_hold
 
 
 class Host(object):
@@ -49,7 +49,7 @@ def test_hold(monkeypatch, state, has_lease, changed, effects, check_mode):
     monkeypatch.setattr(node_hold.lock, "of_host", lambda: host)
     options = {"state": state, "state_dir": "/state", "service": "influxdb", "binary": None}
 
-    assert node_hold.hold(options, check_mode) == {"changed": changed}
+    assert node_hold.execute(options, check_mode) == {"changed": changed}
     assert host.effects == ([] if check_mode else effects)
 
 
@@ -62,5 +62,5 @@ def test_down_leaves_the_service_stopped_but_not_held(monkeypatch, check_mode, e
             return lambda: effects.append(name)
 
     monkeypatch.setattr(node_hold, "manager", lambda *_arguments: Service())
-    assert node_hold.hold({"state": "down", "state_dir": "/state", "service": "db"}, check_mode) == {"changed": True}
+    assert node_hold.execute({"state": "down", "state_dir": "/state", "service": "db"}, check_mode) == {"changed": True}
     assert effects == expected

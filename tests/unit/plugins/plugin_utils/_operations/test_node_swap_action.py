@@ -13,8 +13,6 @@ from typing import Any
 import pytest
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
-from ansible_collections.dbfleet.upgrade.plugins.action import node_swap
-from ansible_collections.dbfleet.upgrade.plugins.action.node_swap import STEPS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.snapshot.restore import Restore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap.data_changes import Metastore, Shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import SERVING_ORDER, STOPPED_ORDER
@@ -23,6 +21,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import fo
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.follower import playbook_alive
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.heartbeat import Heartbeat
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.silence import SilentHostError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._operations import node_swap
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._operations.node_swap import STEPS
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import run_action
 
 LOST = AnsibleConnectionFailure("lost")
@@ -65,7 +65,9 @@ class Node:
         def call(arguments: dict[str, Any]) -> dict[str, Any]:
             return self.ask(arguments.get("wait") == 0)
 
-        return run_action(node_swap, args, call, self.said, lambda: self.time, self.sleep, self.reset, self.driven)
+        return run_action(
+            node_swap.SwapAction, args, call, self.said, lambda: self.time, self.sleep, self.reset, self.driven
+        )
 
 
 def test_every_step_has_a_label() -> None:

@@ -8,7 +8,11 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.action.node_journal import advance, current_timeline, line
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._operations.node_journal import (
+    advance,
+    current_timeline,
+    line,
+)
 
 
 def said(phase: str, state: str, detail: str = "") -> dict[str, Any]:
@@ -55,7 +59,7 @@ def test_timeline(
 
 
 def test_the_timeline_of_an_earlier_run_is_forgotten() -> None:
-    known = {"ansible_facts": {"fleet_timeline": [{**OPEN, "run_id": "r0"}, OPEN]}}
+    known = {"fleet_timeline": [{**OPEN, "run_id": "r0"}, OPEN]}
     assert current_timeline(known, "r1") == [OPEN]
     assert current_timeline({}, "r1") == []
 

@@ -12,8 +12,8 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.action import node_lock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._operations import node_lock
 
 HERE = {"host": "ctl", "boot_id": "b1", "namespace": "n1", "pid": 100, "pid_started": "11"}
 THEIRS = {**HERE, "pid": 50, "pid_started": "7"}

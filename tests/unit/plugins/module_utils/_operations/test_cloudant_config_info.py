@@ -6,13 +6,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import json
-import subprocess
-import sys
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import cloudant_config_info
-
-MODULE = "ansible_collections.dbfleet.upgrade.plugins.modules.cloudant_config_info"
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import calls, cloudant_config_info
 
 
 def test_files_come_in_the_order_in_which_couchdb_reads_them(tmp_path):
@@ -60,6 +55,6 @@ def test_a_directory_without_configuration_has_no_files(tmp_path):
 
 def test_an_oversized_file_fails_without_a_traceback(tmp_path):
     (tmp_path / "local.ini").write_bytes(b";" * ((4 << 20) + 1))
-    process = subprocess.Popen([sys.executable, "-m", MODULE], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-    output = process.communicate(json.dumps({"ANSIBLE_MODULE_ARGS": {"etc_dir": str(tmp_path)}}).encode())[0]
-    assert "local.ini exceeds the limit of 4 MiB" in json.loads(output.decode())["msg"]
+    call = {"module": "cloudant_config_info", "arguments": {"etc_dir": str(tmp_path)}}
+    [result] = calls.run_calls([dict(call, check_mode=False, stops_at=[])], False)
+    assert "local.ini exceeds the limit of 4 MiB" in result["msg"]

@@ -10,7 +10,7 @@ import os
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_migrated_shards
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import influxdb_migrated_shards
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.legacy import data_directory as real
 
 
@@ -23,7 +23,7 @@ def test_removal_needs_state_absent(tmp_path, state, check_mode, changed, left):
     folders.mark("00001")
     folders.write("db/shard_db_v2/00002/000003.log", b"x")
     params = {"data_dir": folders.path, "log_file": folders.log_file, "state": state}
-    result = influxdb_migrated_shards.manage(params, check_mode)
+    result = influxdb_migrated_shards.execute(params, check_mode)
     assert (result["changed"], len(os.listdir(os.path.join(folders.path, "db", "shard_db")))) == (changed, left)
     assert result["bytes"] == 106
 

@@ -10,7 +10,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant_local.install import ARGUMENTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_install
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import cloudant_install
 
 
 @pytest.mark.parametrize("kind", ["db", "lb"])
@@ -20,6 +20,6 @@ def test_a_node_without_the_product_is_refused_and_left_alone(tmp_path, kind):
         kind=kind, version="1.1.0", installer=str(tmp_path / "x.bin"), id="one", state_dir=str(tmp_path / "state")
     )
     with pytest.raises(FleetError, match="is not installed") as caught:
-        cloudant_install.install(options, True)
+        cloudant_install.execute(options, True)
     assert (caught.value.facts["reason"], caught.value.facts["stopped"]) == ("package", False)
     assert list(tmp_path.iterdir()) == []

@@ -5,13 +5,13 @@
 import itertools
 from types import SimpleNamespace
 
-from ansible_collections.dbfleet.upgrade.plugins.action.node_restore import ActionModule
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._operations.node_restore import RestoreAction
 
 KILLED = {"failed": True, "reason": "killed"}
 RUNNING = {"finished": False, "progress": {"phase": "stopping the service", "steps": 1, "mebibytes": 0}}
 
 
-class Scripted(ActionModule):
+class Scripted(RestoreAction):
     task = SimpleNamespace(args={"state": "started", "stall_timeout": 20}, check_mode=False)
     interval = 0
 
