@@ -193,7 +193,7 @@ def installation(state_dir, product=""):
 
 def join(state_dir):
     # type: (str) -> Optional[Dict[str, Any]]
-    """Return the progress of the module influxdb_join, or None if it never ran. A damaged record is unfinished."""
+    """Return the progress of the operation influxdb_join, or None if it never ran. A damaged record is unfinished."""
     path = os.path.join(state_dir, "join.json")
     if not os.path.exists(path):
         return None

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module cloudant_baseline, which documents it."""
+"""Records a CouchDB node's unreplicated shards and view results before a change, and compares them afterwards.
+
+recorded  starts a new baseline if the node is in service, and completes it if the node is in maintenance mode
+compared  compares the node with the baseline
+
+Views are built from sample documents in temporary node-local databases, dbfleet_view_check_*. The samples are stored
+in state_dir, readable only by their owner.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -21,7 +28,7 @@ ARGUMENTS = dict(
     ON_NODE_ARGUMENTS,
     state={"type": "str", "choices": ["recorded", "compared"], "required": True},
     state_dir={"type": "path", "default": "/var/lib/dbfleet"},
-    home={"type": "path"},
+    home={"type": "path"},  # with it, completing a baseline queries only the shards whose files have changed
     views={"type": "bool", "default": True},
 )
 SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module cloudant_config, which documents it."""
+"""Adds and removes the settings that a CouchDB node needs during a version change. Check mode only lists the files.
+
+prepared  configures the start of version, which replaces source
+settled   restores the maintenance flag, and removes the file of the former formats if version is before 3.4
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -16,8 +20,8 @@ ARGUMENTS = {
     "state": {"type": "str", "choices": ["prepared", "settled"], "required": True},
     "version": {"type": "str", "required": True},
     "source": {"type": "str"},
-    "members": {"type": "list", "elements": "str", "default": []},
-    "maintenance": {"type": "bool", "default": True},
+    "members": {"type": "list", "elements": "str", "default": []},  # the versions in the cluster
+    "maintenance": {"type": "bool", "default": True},  # whether version starts in maintenance mode
     "etc_dir": {"type": "path", "default": "/opt/couchdb/etc"},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
 }

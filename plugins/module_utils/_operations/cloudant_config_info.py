@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module cloudant_config_info, which documents it."""
+"""Reads vm.args and the ini files of a CouchDB or Cloudant Local node, in order of increasing precedence.
+
+The files hold secrets, so the step's task needs no_log.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -24,12 +27,12 @@ from .._version_rules.couchdb import LAST_KEY_WINS
 ARGUMENTS = {
     "etc_dir": {"type": "path", "default": "/opt/couchdb/etc"},
     "version": {"type": "str"},
-    "target": {"type": "str"},
-    "members": {"type": "list", "elements": "str", "default": []},
+    "target": {"type": "str"},  # the version that is to replace version, or the same one
+    "members": {"type": "list", "elements": "str", "default": []},  # the versions in the cluster
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "package": {"type": "str", "default": "couchdb"},
-    "scripts": {"type": "list", "elements": "str", "default": []},
-    "locate": {"type": "bool", "default": False},
+    "scripts": {"type": "list", "elements": "str", "default": []},  # the target's package scripts, if it is not staged
+    "locate": {"type": "bool", "default": False},  # return only locations, without secrets; needs a running CouchDB
 }
 SPEC = {
     "argument_spec": ARGUMENTS,

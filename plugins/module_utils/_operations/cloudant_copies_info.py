@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module cloudant_copies_info, which documents it."""
+"""Records a CouchDB node's membership, shard maps, update sequences and sync checkpoints, on the node itself.
+
+sole selects the shards without a replica on another node. sample selects the first few, to show that the node exposes
+its shards. With database_dir, a backup's data directory, only the sequences in its files are read.
+"""
 
 from __future__ import absolute_import, division, print_function
 

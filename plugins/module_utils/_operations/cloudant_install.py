@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module cloudant_install, which documents it."""
+"""Upgrades Cloudant Local on a node that is out of service. The data stays in place, and there is no rollback.
+
+A database node (kind db) keeps its users, cookie, uuid, quorum and secret, and starts in maintenance mode. Its
+local.ini is merged; default.ini and default.d are replaced. A load balancer (kind lb) keeps its haproxy.cfg if the new
+HAProxy accepts it. A node that is both is refused. timeout is in seconds, for each command and for an earlier call
+that is still running.
+"""
 
 from __future__ import absolute_import, division, print_function
 

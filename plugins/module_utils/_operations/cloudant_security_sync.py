@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module cloudant_security_sync, which documents it."""
+"""Updates the _security objects that the first of nodes has missed while it was out of service.
+
+Before CouchDB 3.0, a node can be compared only while it is in service. rebuilt is for a node that has started empty:
+it also gets its peers' _revs_limit and, outside maintenance mode, their _purged_infos_limit. The call then waits for
+their purges. Check mode writes nothing, and does not wait for purges.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -20,10 +25,10 @@ from .._host.job import monotonic
 from .._http.connection import targets
 from .._typing import Any, Dict, List  # noqa: F401
 
-REBUILT = {"stall_timeout": {"type": "int", "default": 3600}}
+REBUILT = {"stall_timeout": {"type": "int", "default": 3600}}  # seconds without progress in the purges
 ARGUMENTS = {
-    "wait": {"type": "int", "default": 60},
-    "disputed": {"type": "list", "elements": "str", "default": []},
+    "wait": {"type": "int", "default": 60},  # seconds for the replicas to agree
+    "disputed": {"type": "list", "elements": "str", "default": []},  # never written, as the node's object may be newer
     "rebuilt": {"type": "dict", "options": REBUILT},
 }
 SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, **ARGUMENTS)}

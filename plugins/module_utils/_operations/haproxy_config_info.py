@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module haproxy_config_info, which documents it."""
+"""Runs haproxy -c with the environment, configuration files, options and working directory of the service.
+
+If a script starts HAProxy, these come from the running process, or else from /etc/default and /etc/sysconfig. The
+environment is not returned, because it may hold secrets.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -14,8 +18,8 @@ from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "service": {"type": "str", "default": "haproxy"},
-    "program": {"type": "path", "default": "/usr/sbin/haproxy"},
-    "config": {"type": "path", "default": "/etc/haproxy/haproxy.cfg"},
+    "program": {"type": "path", "default": "/usr/sbin/haproxy"},  # may be that of another version
+    "config": {"type": "path", "default": "/etc/haproxy/haproxy.cfg"},  # used if the service names none
     "pid": {"type": "int"},
 }
 SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]

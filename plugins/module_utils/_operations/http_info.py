@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module http_info, which documents it."""
+"""Checks that a URL responds with a 2xx status, after redirects.
+
+Unlike ansible.builtin.uri, it falls back to SSH when it is delegated to a controller that cannot reach the URL.
+"""
 
 from __future__ import absolute_import, division, print_function
 

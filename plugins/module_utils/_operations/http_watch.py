@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module http_watch, which documents it."""
+"""Measures the downtime of a URL from a background process, while later steps run.
+
+started begins to poll. stopped ends that, returns the outages and removes path. Each request uses a new connection and
+no proxy. A timeout, or a status other than 2xx, counts as a failure. All times are in seconds.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -26,13 +30,13 @@ Record = Dict[str, Any]
 
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["started", "stopped"], "required": True},
-    "path": {"type": "path", "required": True},
+    "path": {"type": "path", "required": True},  # the file for the measurements; each watch needs its own
     "url": {"type": "str"},
     "ca_path": {"type": "path"},
     "interval": {"type": "float", "default": 0.1},
     "timeout": {"type": "float", "default": 1.0},
-    "limit": {"type": "float", "default": 7200.0},
-    "driver": {"type": "int"},
+    "limit": {"type": "float", "default": 7200.0},  # the longest duration of the watch
+    "driver": {"type": "int"},  # the watch ends with this process, which is ansible-playbook
 }
 SPEC = {"argument_spec": ARGUMENTS, "required_if": [("state", "started", ["url"])]}  # type: Dict[str, Any]
 SUPPORTS_CHECK_MODE = False

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module influxdb2_change_info, which documents it."""
+"""Reports what a conversion to InfluxDB 2, or its rollback, leaves behind. It changes nothing.
+
+With source, it describes the running 1.x and the paths that 2.x is to have. With backup_dir, it lists the metadata that
+a rollback would lose or revert. With read_back too, it compares the API of 2.x with the metadata of 1.x instead.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -33,9 +37,9 @@ ARGUMENTS = dict(
     data_dir=REQUIRED_PATH,
     wal_dir=REQUIRED_PATH,
     backup_dir={"type": "path"},
-    restore={"type": "bool", "default": False},
-    token={"type": "str", "no_log": True},
-    period={"type": "int", "default": 604800},
+    restore={"type": "bool", "default": False},  # the rollback restores the snapshot
+    token={"type": "str", "no_log": True},  # the operator token, which a rollback keeps even if it is hashed
+    period={"type": "int", "default": 604800},  # a measurement with a point in these last seconds is in use
     read_back={"type": "dict", "options": CONNECTION},
     source={"type": "dict", "options": SOURCE},
 )

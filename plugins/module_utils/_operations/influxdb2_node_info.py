@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module influxdb2_node_info, which documents it."""
+"""Inspects an InfluxDB 2 node, its service, its data and its API in one call. It changes nothing.
+
+The paths and the address are those of the next start: influxd print-config runs with the service's user, flags and
+environment.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -22,13 +26,13 @@ from .._typing import Any, Dict  # noqa: F401
 
 PACKAGE = "influxdb2"
 ARGUMENTS = {
-    "previous_package": {"type": "str", "default": "influxdb"},
+    "previous_package": {"type": "str", "default": "influxdb"},  # described if influxdb2 is not installed
     "program": {"type": "path", "default": "/usr/bin/influxd"},
     "service": {"type": "str", "default": "influxdb"},
     "token": {"type": "str", "no_log": True},
     "timeout": {"type": "int", "default": 30},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-    "wait": {"type": "int", "default": 0},
+    "wait": {"type": "int", "default": 0},  # seconds to wait for a running swap
 }
 SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
 

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module influxdb_convert_shards, which documents it."""
+"""Converts InfluxDB's b1 and bz1 shards, which 0.11 and later cannot read, to tsm1.
+
+converted  converts them and keeps the originals; refused if disk space is short, or a shard has points only in its WAL
+restored   puts the originals back
+rehearsed  tests the converter on a copy of the smallest shard of each format, in scratch, while the server runs
+
+Check mode lists the shards that would change, and rehearses nothing.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -21,7 +28,7 @@ from .._typing import Any, Dict, List  # noqa: F401
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,
     state={"type": "str", "choices": ["converted", "restored", "rehearsed"], "default": "converted"},
-    program={"type": "path", "default": "/usr/bin/influx_tsm"},
+    program={"type": "path", "default": "/usr/bin/influx_tsm"},  # of 0.10, or of 0.12 to 1.8.6; that of 0.11 fails
     scratch={"type": "path", "default": "/var/lib/dbfleet/rehearsal"},
 )
 SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]

@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module influxdb_migrated_shards, which documents it."""
+"""Reports (present) or removes (absent) the 0.7 shards that InfluxDB 0.8 has marked as migrated. The server may run.
+
+A marker does not show that the data was migrated, and only a backup restores a removed shard. So the caller compares
+the data first. Nothing is removed if a shard is a link or a mount point. A cluster member whose data has all moved to
+other nodes is refused too, because that looks like data loss.
+"""
 
 from __future__ import absolute_import, division, print_function
 

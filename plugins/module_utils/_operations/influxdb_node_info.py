@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module influxdb_node_info, which documents it."""
+"""Combines node_info and influxdb_shard_info for InfluxDB 0.10 to 1.x in one call. The server is not queried."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -22,9 +22,9 @@ ARGUMENTS = dict(
     package={"type": "str", "default": "influxdb"},
     program={"type": "str", "default": "influxd"},
     service={"type": "str", "default": "influxdb"},
-    files={"type": "list", "elements": "path", "default": []},
+    files={"type": "list", "elements": "path", "default": []},  # to read, with their secrets masked
     state_dir={"type": "path", "default": "/var/lib/dbfleet"},
-    wait={"type": "int", "default": 0},
+    wait={"type": "int", "default": 0},  # seconds to wait for a running swap
 )
 SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
 

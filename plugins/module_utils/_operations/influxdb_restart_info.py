@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module influxdb_restart_info, which documents it."""
+"""Compares the configuration file of InfluxDB 0.10 to 1.x with the running server, to show what a restart would change.
+
+It compares the settings that the server reports, its ports, and its access without credentials. Secrets are masked.
+"""
 
 from __future__ import absolute_import, division, print_function
 

@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module influxdb_snapshot_info, which documents it."""
+"""Describes the snapshot from before an InfluxDB upgrade, and the disk space for another one. The server may be down.
+
+check_restore reads the whole snapshot and checks the disk space, to find out whether it can be restored.
+"""
 
 from __future__ import absolute_import, division, print_function
 

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module node_backup, which documents it."""
+"""Writes a full backup of a running server to DIRECTORY/HOST/NAME, in a detached process, and reads it back.
+
+copied     writes everything but the manifest, so the backup does not count yet; check mode only checks and measures
+finished   writes the manifest
+absent     removes the backup that this node has left unfinished
+inspected  lists this node's finished backups
+listed     lists all backups of source, whichever machine wrote them; fails if directory is missing, unmounted or hangs
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,22 +30,22 @@ from .._typing import Any, Dict  # noqa: F401
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["copied", "finished", "absent", "inspected", "listed"], "required": True},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-    "directory": {"type": "path"},
-    "host": {"type": "str"},
-    "source": {"type": "str"},
-    "name": {"type": "str"},
+    "directory": {"type": "path"},  # must exist, unless it is full-backup in state_dir
+    "host": {"type": "str"},  # the node's inventory name
+    "source": {"type": "str"},  # an inventory name; the default is host
+    "name": {"type": "str"},  # a finished backup of this name is left as it is
     "product": {"type": "str", "choices": ["influxdb", "influxdb2", "influxdb_enterprise", "couchdb"]},
     "version": {"type": "str"},
-    "data": {"type": "dict"},
-    "configuration": {"type": "list", "elements": "path", "default": []},
-    "supporting": {"type": "list", "elements": "path", "default": []},
-    "installation": {"type": "dict"},
+    "data": {"type": "dict"},  # the path of each part
+    "configuration": {"type": "list", "elements": "path", "default": []},  # a restore replaces these
+    "supporting": {"type": "list", "elements": "path", "default": []},  # a restore adds these only if they are missing
+    "installation": {"type": "dict"},  # InfluxDB's program, config, service and environment_files
     "package": {"type": "list", "elements": "path", "default": []},
-    "server": {"type": "dict", "default": {}},
+    "server": {"type": "dict", "default": {}},  # stored in the manifest, so it must have no secrets
     "proof": {"type": "dict", "default": {"method": "read"}},
-    "bandwidth": {"type": "float", "default": 0},
+    "bandwidth": {"type": "float", "default": 0},  # MB per second; 0 is no limit
     "reconnect_timeout": {"type": "float", "default": 300},
-    "run": {"type": "str", "default": ""},
+    "run": {"type": "str", "default": ""},  # shared by the calls that follow the same work
 }  # type: Dict[str, Dict[str, Any]]
 REQUIRED_IF = [
     ("state", "copied", ["directory", "host", "name", "product", "version", "data"]),
@@ -60,7 +67,7 @@ READ_SETTINGS = {
     "couchdb": locations.named_settings,
 }
 PROVE = {"couchdb": trial.prove}
-"""The trials that follow the copy at once. InfluxDB's is a module of its own."""
+"""The trials that follow the copy at once. InfluxDB's is an operation of its own."""
 POLL_SECONDS = 8
 
 

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module node_cleanup, which documents it."""
+"""Removes the backups, snapshots and packages of a node's verified changes, which then cannot be rolled back.
+
+It removes nothing if the node is locked, or a change is unfinished or unverified. It never removes live data, migration
+state, full backups outside the state directory, mount points or files in use. Check mode only measures.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -18,11 +22,11 @@ from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-    "products": {"type": "list", "elements": "str", "choices": ALL, "default": []},
-    "data_dirs": {"type": "list", "elements": "path", "default": []},
-    "remove_newer_data": {"type": "bool", "default": False},
-    "former_formats_needed_by": {"type": "list", "elements": "str", "default": []},
-    "username": {"type": "str"},
+    "products": {"type": "list", "elements": "str", "choices": ALL, "default": []},  # empty is all
+    "data_dirs": {"type": "list", "elements": "path", "default": []},  # searched in addition to the recorded ones
+    "remove_newer_data": {"type": "bool", "default": False},  # what a rollback moved aside; it may exist nowhere else
+    "former_formats_needed_by": {"type": "list", "elements": "str", "default": []},  # other CouchDB members
+    "username": {"type": "str"},  # a CouchDB administrator, to end the former formats in the running server
     "password": {"type": "str", "no_log": True},
     "accept": {"type": "list", "elements": "str", "default": []},
 }

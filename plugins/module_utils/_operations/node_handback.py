@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module node_handback, which documents it."""
+"""Reports what a change means for a node's configuration management, and holds its package.
+
+recorded  saves the installed package and the service's settings as a baseline
+returned  compares the node with the baseline, removes that, and applies hold
+
+A versionlock entry that this operation wrote is moved to the installed version even without hold.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -14,10 +20,10 @@ from .._typing import Any, Dict  # noqa: F401
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["recorded", "returned"], "required": True},
     "id": {"type": "str", "default": ""},
-    "packages": {"type": "list", "elements": "str", "required": True},
+    "packages": {"type": "list", "elements": "str", "required": True},  # the first installed one counts
     "service": {"type": "str", "required": True},
-    "files": {"type": "list", "elements": "str", "default": []},
-    "keep": {"type": "bool", "default": False},
+    "files": {"type": "list", "elements": "str", "default": []},  # configuration outside the usual directories
+    "keep": {"type": "bool", "default": False},  # keep the existing baseline, because the change is unfinished
     "hold": {"type": "bool", "default": False},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
 }

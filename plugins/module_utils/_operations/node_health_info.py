@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module node_health_info, which documents it."""
+"""Checks that a server has stayed healthy since its last change: its version, and its crashes.
+
+With clients, it also looks for clients that were served before the change, and are now rejected.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -17,7 +20,7 @@ from .products.selection import observer_of
 
 CLIENTS = {
     "backup_dir": {"type": "path", "required": True},
-    "period": {"type": "int", "required": True},
+    "period": {"type": "int", "required": True},  # seconds to look back
     "username": {"type": "str"},
     "password": {"type": "str", "no_log": True},
     "token": {"type": "str", "no_log": True},
@@ -26,8 +29,8 @@ ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "product": {"type": "str", "choices": _product_names.ALL},
     "service": {"type": "str", "default": ""},
-    "ready": {"type": "dict"},
-    "period": {"type": "float"},
+    "ready": {"type": "dict"},  # a probe as for node_swap; without it, only crashes count
+    "period": {"type": "float"},  # crashes that are older than so many seconds are accepted
     "clients": {"type": "dict", "options": CLIENTS},
 }  # type: Dict[str, Dict[str, Any]]
 SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]

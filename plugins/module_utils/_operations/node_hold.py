@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module node_hold, which documents it."""
+"""Secures a node before it is drained or stopped outside node_swap.
+
+idle      waits until the package manager is not locked
+stopped   takes that lock, stops the service and keeps others from starting it, until the next swap or for 120 seconds
+released  ends that earlier
+down      only stops the service or the server's container, and always reports a change
+
+If the package manager stays locked for 300 seconds, the call fails without a change, and names the process.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -21,7 +29,7 @@ ARGUMENTS = {
     "state": {"type": "str", "choices": ["idle", "stopped", "released", "down"], "required": True},
     "service": {"type": "str"},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-    "binary": {"type": "path"},
+    "binary": {"type": "path"},  # set for an archive install, which has no package manager
 }  # type: Dict[str, Dict[str, Any]]
 SPEC = {
     "argument_spec": ARGUMENTS,

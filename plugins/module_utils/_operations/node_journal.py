@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module node_journal, which documents it."""
+"""Appends an entry to a node's journal, and flushes it to disk. Each entry is a heartbeat for the node's lock.
+
+started opens a phase, and fails if another run has taken the lock. ok, failed and skipped close it. note records
+anything else. Check mode writes nothing.
+
+former  the previous phase, which the same call records as successful
+locked  this run has locked the node, so nothing is written unless it still holds the lock
+once    do nothing if the journal ends with this event, as when a call is repeated after a lost connection
+write   false only displays the line and updates the timeline, on the controller
+"""
 
 from __future__ import absolute_import, division, print_function
 

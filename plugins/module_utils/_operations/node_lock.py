@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module node_lock, which documents it."""
+"""Locks a node against concurrent runs. held acquires or renews the lock; free releases it if this run holds it.
+
+A run is identified by its id and its process, so two processes with the same id do not share a lock. The controller
+decides whether a lock is stale, and sets takeover_from, controller and user.
+
+target  the target version; without it, as in a recovery, a stale lock is taken over and keeps its target
+ttl     seconds without a heartbeat, by the node's clock, after which another controller's lock is stale
+pulse   the caller promises to renew the lock after so many seconds while the node is at risk
+"""
 
 from __future__ import absolute_import, division, print_function
 

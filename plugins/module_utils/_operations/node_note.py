@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module node_note, which documents it."""
+"""Stores text on a node for a later step or run. The file is replaced atomically, flushed, and private to its owner.
+
+ansible-core 2.22 redacts the value of content in all later output, so a text that a diff shows must come as base64.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,7 +26,7 @@ ARGUMENTS = {
     "path": {"type": "path", "required": True},
     "content": {"type": "str", "required": True, "no_log": True},
     "encoding": {"type": "str", "choices": ["text", "base64"], "default": "text"},
-    "preceded_by": {"type": "dict", "default": {}, "no_log": True},
+    "preceded_by": {"type": "dict", "default": {}, "no_log": True},  # texts by path, on disk before path is written
 }
 SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
 

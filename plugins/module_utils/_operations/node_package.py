@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module node_package, which documents it."""
+"""Stages a verified package for an upgrade or a rollback in dest, from the first of sources that has it.
+
+file        the file in path
+cache       the download cache of apt, yum, dnf or zypper
+repository  a download by the package manager, without refreshing its lists
+installed   a rebuild from the installed files, in which edited and deleted configuration files still count as changed
+
+Check mode reports whether and where the package is available.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -17,18 +25,18 @@ ORIGINAL_OR_REBUILT = ["cache", "repository", "installed"]
 """These sources ask for the installed package, for which a repository's other revisions are no substitute."""
 ARGUMENTS = {
     "name": {"type": "str", "required": True},
-    "version": {"type": "str", "required": True},
+    "version": {"type": "str", "required": True},  # with or without the revision
     "arch": {"type": "str"},
     "dest": {"type": "path", "required": True},
     "sources": {"type": "list", "elements": "str", "choices": SOURCES, "default": SOURCES},
-    "src": {"type": "path"},
+    "src": {"type": "path"},  # a file on the controller, which uploads it and passes it as path
     "path": {"type": "path"},
-    "sha256": {"type": "str"},
-    "backup_id": {"type": "str"},
-    "service": {"type": "str"},
-    "unpack": {"type": "path"},
-    "binary": {"type": "path"},
-    "image": {"type": "str"},
+    "sha256": {"type": "str"},  # checked for every source except installed
+    "backup_id": {"type": "str"},  # the change to roll back, which selects the revision; with image, the one to start
+    "service": {"type": "str"},  # for a rollback: fail if its edited unit or script uses a file that the package lacks
+    "unpack": {"type": "path"},  # a directory, whose content is replaced
+    "binary": {"type": "path"},  # the server's binary, for an archive install
+    "image": {"type": "str"},  # to pull for a container; without it, the running image is saved for a rollback
 }
 SPEC = {"argument_spec": ARGUMENTS, "required_by": {"src": ["sha256"], "path": ["sha256"]}}  # type: Dict[str, Any]
 

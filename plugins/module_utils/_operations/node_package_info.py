@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module node_package_info, which documents it."""
+"""Downloads a package from a node's repositories, returns the same metadata as fleet_package, and removes the file.
+
+It takes the newest revision of version, without refreshing the package lists. An rpm that fails its repository's
+gpgcheck is refused. Check mode does the same.
+"""
 
 from __future__ import absolute_import, division, print_function
 

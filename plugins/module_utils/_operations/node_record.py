@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module node_record, which documents it."""
+"""Edits change.json, the record of a node's changes. node_info returns its content."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -15,8 +15,8 @@ from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-    "open": {"type": "dict", "default": {}},
-    "adopted": {"type": "dict", "default": {}},
+    "open": {"type": "dict", "default": {}},  # by role: what returns the node to service; empty removes the entry
+    "adopted": {"type": "dict", "default": {}},  # by change: a version to keep that the change did not install
 }
 SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
 

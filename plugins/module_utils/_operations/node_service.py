@@ -2,7 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module node_service, which documents it."""
+"""Compares what clients and peers depend on before and after a change. A difference does not fail the call.
+
+That is settings, listeners, TLS, access without credentials, logins, background work, a few reads, and a container's
+settings, published addresses and health check. Secret values are never returned.
+
+surveyed   returns the clients' usage, and findings for what any restart would break
+predicted  returns findings for what would change with target
+recorded   saves the baseline in backup_dir, but keeps that of a restart that was never verified
+reopened   marks the baseline as unverified before another restart; the service need not respond
+compared   compares the service with the baseline
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -22,13 +32,13 @@ PRODUCTS = [
     "influxdb_data",
     "influxdb_join",
     "influxdb_meta",
-    "other",
+    "other",  # only the listeners, and whether url needs credentials
 ]
 TARGET = {
     "version": {"type": "str"},
     "package": {"type": "path"},
     "config": {"type": "path"},
-    "defaults": {"type": "str"},
+    "defaults": {"type": "str"},  # the text of CouchDB's default.ini, in place of package
 }
 ARGUMENTS = {
     "state": {
@@ -38,30 +48,30 @@ ARGUMENTS = {
     },
     "product": {"type": "str", "choices": PRODUCTS, "default": "other"},
     "service": {"type": "str", "required": True},
-    "program": {"type": "str", "required": True},
-    "config": {"type": "path"},
-    "url": {"type": "str"},
+    "program": {"type": "str", "required": True},  # for InfluxDB a path; otherwise a name is enough
+    "config": {"type": "path"},  # for CouchDB and Cloudant Local, a directory
+    "url": {"type": "str"},  # as seen from the node; for HAProxy, the statistics page
     "certificate": {"type": "path"},
     "validate_certs": {"type": "bool", "default": True},
     "ca_path": {"type": "path"},
     "username": LOGIN["username"],
     "password": LOGIN["password"],
     "token": {"type": "str", "no_log": True},
-    "keep_answers": {"type": "bool", "default": False},
-    "only_container": {"type": "bool", "default": False},
-    "restarted": {"type": "bool", "default": False},
-    "mixed_versions": {"type": "bool", "default": False},
+    "keep_answers": {"type": "bool", "default": False},  # keep the baseline's reads: the change returns to its data
+    "only_container": {"type": "bool", "default": False},  # record only the container again, and keep the rest
+    "restarted": {"type": "bool", "default": False},  # without a swap; a missing baseline is then an objection
+    "mixed_versions": {"type": "bool", "default": False},  # a failed read of a peer's shards is then only unchecked
     "timeout": {"type": "int", "default": 30},
     "backup_dir": {"type": "path"},
     "target": {"type": "dict", "options": TARGET},
-    "announced": {"type": "list", "elements": "dict", "default": []},
+    "announced": {"type": "list", "elements": "dict", "default": []},  # the differences that findings have named
     "clients": {
         "type": "dict",
         "options": {
-            "period": {"type": "int", "required": True},
-            "earlier": {"type": "dict"},
-            "read_time": {"type": "int"},
-            "upgrade_dir": {"type": "path"},
+            "period": {"type": "int", "required": True},  # seconds to look back
+            "earlier": {"type": "dict"},  # an earlier usage, to find steady writers
+            "read_time": {"type": "int"},  # the most seconds for reading the request log
+            "upgrade_dir": {"type": "path"},  # for a rollback, the upgrade's backup_dir
         },
     },
     "accept": {"type": "raw", "default": []},

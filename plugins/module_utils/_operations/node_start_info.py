@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module node_start_info, which documents it."""
+"""Checks the files and addresses that a service needs at its next start, as its user. It starts no server."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -18,14 +18,14 @@ from .._typing import Any, Dict  # noqa: F401
 ARGUMENTS = {
     "service": {"type": "str", "required": True},
     "user": {"type": "str", "default": "root"},
-    "process": {"type": "int"},
+    "process": {"type": "int"},  # the running server, whose capabilities count
     "read": {"type": "list", "elements": "path", "default": []},
-    "write": {"type": "list", "elements": "path", "default": []},
-    "suffixes": {"type": "list", "elements": "str", "default": []},
+    "write": {"type": "list", "elements": "path", "default": []},  # must be writable, or possible to create
+    "suffixes": {"type": "list", "elements": "str", "default": []},  # of files below write that must be writable too
     "certificate": {"type": "path"},
-    "key": {"type": "path", "no_log": False},
-    "hosts": {"type": "list", "elements": "str", "default": []},
-    "ready": {"type": "dict"},
+    "key": {"type": "path", "no_log": False},  # a path; not needed if certificate contains the key
+    "hosts": {"type": "list", "elements": "str", "default": []},  # the addresses and names that the server listens on
+    "ready": {"type": "dict"},  # a probe as for node_swap, to try on the running server
 }  # type: Dict[str, Dict[str, Any]]
 PAUSES = (0.0, 1.0, 3.0)
 """Seconds before each attempt. One reset connection or failed backend must not refuse a node."""

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements the module node_state_info, which documents it."""
+"""Reports a node's unfinished changes, staged packages, and the disk space of its backups and snapshots.
+
+It changes nothing, and can run during an upgrade. With verification-partial in accept, a partly verified change counts
+as finished.
+"""
 
 from __future__ import absolute_import, division, print_function
 

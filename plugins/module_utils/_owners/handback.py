@@ -6,7 +6,7 @@
 
 The state "recorded" saves a baseline before the change. The other state compares the node with it, and then removes it.
 The baseline stays on the node, so that a resumed run also reports what the interrupted one changed. It has digests of
-the settings, never their values. A hold that fails is reported as hold_error, and does not fail the module.
+the settings, never their values. A hold that fails is reported as hold_error, and does not fail the call.
 """
 
 from __future__ import absolute_import, division, print_function

@@ -36,7 +36,7 @@ IMMUTABLE = 0x10  # FS_IMMUTABLE_FL of linux/fs.h
 
 def describe(package, replaced, run, mounts=procfs.MOUNT_TABLE):
     # type: (Dict[str, Any], List[str], Callable[[List[str]], Any], str) -> Dict[str, Any]
-    """Return everything node_install_info reports. package: the module's parameters; replaced: paths of files."""
+    """Return everything node_install_info reports. package: its arguments; replaced: paths of files."""
     directories = package.get("directories", [])
     link_errors = links.unsafe(replaced + directories)
     result = {

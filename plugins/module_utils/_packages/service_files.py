@@ -38,7 +38,7 @@ Reference = collections.namedtuple("Reference", ["file", "path"])
 
 def predict(package, manager, run):
     # type: (Dict[str, Any], str, Callable[..., Any]) -> Dict[str, Any]
-    """Return kept, dangling, overwritten and unrotated of node_install_info. package: the module's parameters."""
+    """Return kept, dangling, overwritten and unrotated of node_install_info. package: its arguments."""
     name = package["name"]
     service = service_info.service(package["service"], service_info.init_system(run), [], run)
     is_rpm = manager == "rpm"

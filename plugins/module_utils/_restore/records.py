@@ -197,7 +197,7 @@ _Node = TypedDict(
 
 
 class Found(Backup, _Node):
-    """The result of node_restore, which documents the fields."""
+    """The result of node_restore."""
 
 
 # The result outlook

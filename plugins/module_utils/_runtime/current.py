@@ -21,7 +21,7 @@ from .._typing import Any, Dict, Iterator  # noqa: F401
 from .host import Host
 
 VARIABLE = "DBFLEET_CONTAINER"
-"""The result selection of node_container. Steps pass it to every module that runs on the node."""
+"""The result selection of node_container. Steps pass it to every call that runs on the node."""
 _runtimes = {"": Host()}  # type: Dict[str, Host]
 """By the value of VARIABLE."""
 

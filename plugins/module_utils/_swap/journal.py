@@ -41,7 +41,7 @@ RESULT = (
     "was_down",
     "is_down",
 )
-"""The record's keys that the module returns, and that node_swap documents."""
+"""The record's keys that node_swap returns."""
 
 KEPT_OUTAGES = 20
 DECIMALS = 4

@@ -60,7 +60,7 @@ Request = collections.namedtuple(
         "roll_forward",  # return to the new version if a requested rollback fails
     ],
 )
-"""The options of node_swap, which documents them."""
+"""The options of node_swap."""
 
 Node = collections.namedtuple(
     "Node",

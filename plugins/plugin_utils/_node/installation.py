@@ -4,7 +4,7 @@
 
 """Findings about installing a package on a node.
 
-The module node_install_info inspects the node without changing it, and this file turns its result into findings. What
+The operation node_install_info inspects the node without changing it. This file turns its result into findings. What
 would make the installation fail is an error, and so is an inspection that failed. What would override a decision of the
 operator's, such as a pin or a replaced path, is a blocker or a warning. Nothing here calls a module.
 

@@ -81,7 +81,11 @@ def bytes_on_device(needs, device):
 
 def plan(dirs, backup_dir):
     # type: (Dict[str, str], str) -> Dict[str, Any]
-    """Describe the snapshot that would be taken now, as influxdb_snapshot_info documents it."""
+    """Describe the snapshot that would be taken now.
+
+    copied_bytes are needed at once. linked_bytes take no space until the server compacts or drops their files.
+    spare_bytes is the free space on the data's disk after the copies, less a reserve.
+    """
     mounts = Mounts()
     data_target = external_parent(dirs["data"], backup_dir) or backup_dir
 

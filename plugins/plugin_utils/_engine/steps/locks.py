@@ -6,7 +6,7 @@
 
 The gate checks the lock with a shell command. After it, each journal entry checks the lock at no extra cost, and one
 precedes every hook, phase, rollback and hand-back. A phase that has begun is not interrupted.
-The action node_lock has the locks renewed.
+The controller's part of node_lock has the locks renewed.
 """
 
 from __future__ import annotations

@@ -4,7 +4,7 @@
 
 """Decides which differences stop a node's change, and builds its comparison record.
 
-The modules cloudant_baseline and cloudant_security_sync find the differences: lost data in unreplicated shards, changed
+The operations cloudant_baseline and cloudant_security_sync find differences: lost data in unreplicated shards, changed
 views, and _security objects that disagree. Each stops the run unless its id is in fleet_accept. Only changed views can
 be accepted in advance. The others count as accepted only once an earlier run has marked the node as unverified.
 
