@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_rehearsal
-short_description: Test whether influxd starts with a configuration
+short_description: Test whether InfluxDB starts with a configuration
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
@@ -18,6 +18,8 @@ description:
     then stops it. The running server is not affected.
   - Detects errors that parsing misses, such as a missing C(types.db) or a certificate that the service's user cannot read.
   - Also checks that the configured bind addresses exist on the host, and that the user can create the Unix socket.
+  - Problems with the real data, and ports that are in use, are not detected. To test a version on the data, use
+    M(dbfleet.upgrade.influxdb_trial).
   - A failed start does not fail the task. Check RV(starts).
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_data.test_server
@@ -54,11 +56,13 @@ EXAMPLES = r"""
     msg: "{{ rehearsal.problem }}"
   when: not rehearsal.starts
 
-- name: Test the new version with the merged configuration
+- name: Fail unless a new version starts with a new configuration
   dbfleet.upgrade.influxdb_rehearsal:
-    package: /var/lib/dbfleet/stage/influxdb_1.4.3-1_amd64.deb
-    staged_config: /var/lib/dbfleet/stage/influxdb.conf
+    package: /var/tmp/influxdb_1.12.4_amd64.deb
+    staged_config: /etc/influxdb/influxdb.conf.new
   become: true
+  register: rehearsal
+  failed_when: rehearsal is failed or not rehearsal.starts
 """
 
 RETURN = r"""

@@ -23,7 +23,9 @@ description:
   - The logins in use are tried with temporary
     passwords; without a complete request log, every grant is. A further server without data sends points through each kind of
     subscription to a sink on loopback.
-  - The task fails if the node lacks memory or disk space. If the trial itself fails, see RV(problem) and RV(comparison).
+  - The task fails if the node lacks memory or disk space. It does not fail if the trial does, so check RV(problem), RV(comparison),
+    RV(findings) and RV(queries).
+  - The upgrade playbooks run a trial themselves. Use this module for a trial outside an upgrade, or to end one that was left running.
 author:
   - dbfleet contributors (@dbfleet)
 extends_documentation_fragment:
@@ -178,10 +180,16 @@ EXAMPLES = r"""
 - name: Try 1.12.4 on this node's data
   dbfleet.upgrade.influxdb_trial:
     run_id: before-1.12.4
-    package: /root/influxdb_1.12.4_amd64.deb
+    package: /var/tmp/influxdb_1.12.4_amd64.deb
     memory_limit: 8192
+  become: true
   register: trial
   failed_when: trial is failed or trial.problem | length > 0 or (trial.comparison.differences + trial.comparison.skipped) | length > 0
+
+- name: End a trial that a canceled run has left, and remove its files
+  dbfleet.upgrade.influxdb_trial:
+    state: absent
+  become: true
 """
 
 RETURN = r"""

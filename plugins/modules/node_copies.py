@@ -15,8 +15,11 @@ author:
   - dbfleet contributors (@dbfleet)
 description:
   - Copies files and directories with their owners and modes into a directory that only root can read, and reads every copy back.
-  - A complete backup is never overwritten, so a rerun keeps the state from before the upgrade. Use O(attempt) to start again.
-  - Regular files are copied. A link in O(paths) is followed. Links below such a path, sockets and pipes are not copied.
+  - A complete backup is never overwritten, so a second run only verifies the copies, and fails if one is damaged. Use O(attempt) to
+    start again.
+  - Regular files are copied. A link in O(paths) is followed. Links below such a path, empty directories, sockets and pipes are not copied.
+  - A file that changes while it is copied is not detected. Stop the service that writes to it first.
+  - The copy of a file is at its full path below O(dest). The module does not restore files.
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node
@@ -27,13 +30,14 @@ options:
     elements: path
     required: true
   dest:
-    description: The backup directory, below the state directory. Created with mode 0700.
+    description: The backup directory, which is created with mode 0700. The task fails if it contains anything but such a backup.
     type: path
     required: true
   attempt:
     description:
-      - Name of a new attempt, which starts with an empty parent directory of O(dest).
-      - The earlier directory is renamed to DIRECTORY~ATTEMPT if it contains C(swap), and otherwise removed.
+      - Name of a new attempt. Each call with this option takes a new backup.
+      - The parent directory of O(dest) is B(removed with everything in it) first. Give the backup a parent directory of its own.
+      - If that directory contains C(swap), the backup of a package change, it is renamed to C(DIRECTORY~ATTEMPT) instead.
     type: str
 attributes:
   check_mode:
@@ -42,12 +46,13 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Back up the configuration and the metadata
+- name: Back up the configuration before a change
   dbfleet.upgrade.node_copies:
     paths:
       - /etc/influxdb/influxdb.conf
-      - /var/lib/influxdb/meta
-    dest: /var/lib/dbfleet/backup/influxdb-1.3.9-1.4.3/files
+      - /etc/default/influxdb
+    dest: /var/backups/influxdb-1.8.10/files
+  become: true
 """
 
 RETURN = r"""
