@@ -106,49 +106,6 @@ options:
         type: str
 """
 
-    ON_NODE = r"""
-options:
-  host:
-    description: Address of the server as seen from its own host. With HTTPS, a name in its certificate.
-    type: str
-    default: 127.0.0.1
-  port:
-    description: Clustered HTTP port.
-    type: int
-    default: 5984
-  ssl:
-    description: Whether O(port) uses HTTPS. O(node_local_port) never does.
-    type: bool
-    default: false
-  validate_certs:
-    description: Whether to verify the TLS certificate.
-    type: bool
-    default: true
-  node_local_host:
-    description: Address of the node-local HTTP interface (C([httpd] bind_address)).
-    type: str
-    default: 127.0.0.1
-  node_local_port:
-    description: Port of the node-local HTTP interface, which exists before CouchDB 3.0.
-    type: int
-    default: 5986
-  name:
-    description: Erlang name of the node (C(-name) in C(vm.args)), used if it cannot be detected, as before CouchDB 2.2.
-    type: str
-  username:
-    description: A server administrator.
-    type: str
-    aliases: [login_user, login_username]
-  password:
-    description: Password of O(username), sent by basic authentication.
-    type: str
-    aliases: [login_password]
-  timeout:
-    description: Connection and read timeout in seconds.
-    type: int
-    default: 30
-"""
-
     NODE_LOCAL = r"""
 options:
   node_local_port:
@@ -235,14 +192,6 @@ options:
     description: Path of C(cast) on the node.
     type: path
     default: /opt/cloudant/bin/cast
-"""
-
-    ETC_DIR = r"""
-options:
-  etc_dir:
-    description: The configuration directory.
-    type: path
-    default: /opt/couchdb/etc
 """
 
     PARALLEL = r"""

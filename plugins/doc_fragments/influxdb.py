@@ -50,40 +50,6 @@ options:
     default: localhost
 """
 
-    FINGERPRINT = r"""
-options:
-  baseline:
-    description: The unmodified RV(fingerprint) of an earlier call.
-    type: dict
-  row_budget:
-    description:
-      - Maximum number of counts to record, one for each field or column in each time range. V(0) is unlimited. At a level that only
-        counts series, it limits their number.
-      - The newest and oldest time ranges are counted alternately. What exceeds the budget is listed in RV(not_compared).
-      - Ignored with O(baseline), whose counts are all repeated.
-    type: int
-    default: 0
-  values:
-    description:
-      - At the level V(points), also read every value and compare it by digest, with its time and tags (on 0.7 and 0.8, its sequence
-        number). Memory does not grow with the number of values. Unless O(until) is set, future times are included.
-      - Appended points do not affect the comparison, nor do up to about 9,000 values written between existing ones. Beyond that, the
-        affected data is compared by count only and listed in RV(not_compared), or in RV(notes) if it was less than ten minutes old.
-      - With O(baseline), values are compared if it was taken with this option.
-    type: bool
-    default: false
-  until:
-    description:
-      - Count only points before this time (RFC3339). Defaults to the current time on the module's host, or to no limit with O(values).
-      - With O(baseline), its time is used.
-    type: str
-    default: ""
-  max_differences:
-    description: Maximum number of differences to return. RV(difference_count) counts all.
-    type: int
-    default: 20
-"""
-
     DATA_NODES = r"""
 options:
   data_nodes:
@@ -107,19 +73,4 @@ options:
     description: Address and port of the server's backup service (C(bind-address) at the top of its configuration).
     type: str
     default: 127.0.0.1:8088
-"""
-
-    SERVICE = r"""
-options:
-  service:
-    description: Name of the service, without C(.service).
-    type: str
-    default: influxdb
-"""
-
-    TOKEN = r"""
-options:
-  token:
-    description: For InfluxDB 2, an operator token.
-    type: str
 """

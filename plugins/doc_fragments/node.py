@@ -25,44 +25,12 @@ options:
     default: /var/lib/dbfleet
 """
 
-    PRODUCT = r"""
-options:
-  product:
-    description: Leave out what the state directory records about the host's other products.
-    type: str
-    choices: [influxdb, couchdb, haproxy]
-"""
-
     BACKUP_DIR = r"""
 options:
   backup_dir:
-    description: The directory of the change, C(backup/ID) below the state directory. See M(dbfleet.upgrade.node_swap).
+    description: The directory of the change, C(backup/ID) below the state directory. An ID looks like C(influxdb-1.8.10-1.12.4).
     type: path
     required: true
-"""
-
-    BINARY = r"""
-options:
-  binary:
-    description:
-      - For InfluxDB installed from a tar archive, the path of C(influxd) or C(influxd-meta), as M(dbfleet.upgrade.node_info) returns it.
-      - Packages are then C(.tar.gz) archives, and dpkg and rpm are not used.
-    type: path
-"""
-
-    PACKAGE = r"""
-options:
-  name:
-    description: Name of the package.
-    type: str
-    required: true
-  version:
-    description: The upstream version (C(1.3.9)) or the package version (C(1.3.9-1)).
-    type: str
-    required: true
-  arch:
-    description: Architecture of the package. Defaults to the node's.
-    type: str
 """
 
     SERVICE = r"""
@@ -71,16 +39,6 @@ options:
     description: The name of the service.
     type: str
     required: true
-"""
-
-    WAIT = r"""
-options:
-  wait:
-    description:
-      - Seconds to wait for a running M(dbfleet.upgrade.node_swap), which an interrupted run may have left.
-      - After that it is reported as C(running).
-    type: int
-    default: 0
 """
 
     RECONNECT = r"""
@@ -108,32 +66,9 @@ options:
     aliases: [login_password]
 """
 
-    URL = r"""
-options:
-  url:
-    description: The server's HTTP API as seen from the node itself. Proxies are not used.
-    type: str
-"""
-
     CA_PATH = r"""
 options:
   ca_path:
     description: PEM file with the certificate authorities to trust, on the host on which the module runs. Defaults to its CA bundle.
     type: path
-"""
-
-    RUN_ID = r"""
-options:
-  run_id:
-    description: The id of this run.
-    type: str
-    required: true
-"""
-
-    TIMEOUT = r"""
-options:
-  timeout:
-    description: Seconds to wait for a response.
-    type: int
-    default: 30
 """

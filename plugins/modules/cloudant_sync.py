@@ -74,8 +74,8 @@ options:
 notes:
   - Nodes are queried in parallel. A poll takes two requests per replica, one more per lagging replica, and about six per node.
   - A request that times out is repeated for 90 seconds, as long as its node responds to C(/_up).
-  - Before 3.0, shards are exposed only on O(node_local_port), which listens on loopback by default. Use
-    M(dbfleet.upgrade.cloudant_copies_info) there.
+  - Before 3.0, shards are exposed only on O(node_local_port), which listens on loopback by default. This module must reach that
+    port of every node. The role P(dbfleet.upgrade.cloudant_db#role) does not need to, because it reads the shards on the nodes.
   - If CouchDB loses a request between two nodes, that replica pair stalls until the request times out after ten minutes.
     C(_sync_shards) does not end the stall, so keep O(stall_timeout) above that.
   - Before 2.0, job counts are null and only the checkpoints count.

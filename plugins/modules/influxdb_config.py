@@ -132,12 +132,12 @@ same_as:
   returned: with O(direction=rollback)
   version_added: 0.3.0
 sha256:
-  description: The SHA-256 of O(path), for C(replaces) of M(dbfleet.upgrade.node_swap).
+  description: The SHA-256 of O(path), with which a later edit of that file can be detected.
   type: str
   version_added: 0.2.0
   returned: success
 announced:
-  description: The settings that are renamed, dropped or added, for M(dbfleet.upgrade.node_service).
+  description: The settings that are renamed, dropped or added.
   type: list
   version_added: 0.2.0
   elements: dict

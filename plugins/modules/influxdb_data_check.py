@@ -57,8 +57,8 @@ options:
     default: false
   survey:
     description:
-      - Used by the roles, to save a module run. The options C(service), C(program), C(config) and C(clients) of
-        M(dbfleet.upgrade.node_service), with which to read how clients use the server.
+      - Used by the roles, to read how clients use the server in the same call.
+      - Has the name of the C(service), the paths C(program) and C(config), and C(clients), whose C(period) is the seconds to look back.
     type: dict
     version_added: 0.3.0
 seealso:
@@ -135,7 +135,9 @@ affected:
   returned: success
   version_added: 0.5.0
 snapshot:
-  description: The snapshot that a change would take, as RV(dbfleet.upgrade.influxdb_snapshot_info#module:next).
+  description:
+    - The snapshot that a change would take. C(mode) is V(link) if the TSM files can be hard-linked into C(path), and otherwise V(copy).
+    - It needs C(copied_bytes) at once, and at most C(bytes) after compactions. C(fits) says whether C(free_bytes) is enough.
   returned: success
   type: dict
 size:
@@ -145,7 +147,7 @@ size:
   version_added: 0.2.0
   sample: {index_bytes: 220000000, inmem_index_bytes: 220000000, wal_values: 400000, series: 140000, seconds: 8.1}
 usage:
-  description: As RV(dbfleet.upgrade.node_service#module:usage).
+  description: How clients use the server, from its counters and the end of its request log.
   returned: with O(survey)
   type: dict
   version_added: 0.3.0

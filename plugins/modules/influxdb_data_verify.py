@@ -14,7 +14,7 @@ module: influxdb_data_verify
 short_description: Verify that InfluxDB holds and serves the data of its snapshot
 version_added: 0.1.0
 description:
-  - Compares the snapshots that M(dbfleet.upgrade.node_swap) took with the files that the server had when it began to accept connections.
+  - Compares the snapshots that an upgrade or a rollback took with the files that the server had when it began to accept connections.
     A shard either has the same files, by checksum, or what differs is compared value by value.
   - Queries the series and fields of each shard within the server's query limits, and the tags of a tsi1 index whose series file changed.
     A large shard gets a sample if its index accounts for the other series. The notes of the result say so.
@@ -36,7 +36,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Verify the data after node_swap
+- name: Verify the data after an upgrade
   dbfleet.upgrade.influxdb_data_verify:
     backup_dir: /var/lib/dbfleet/backup/influxdb-1.8.10-1.12.4
   register: verified
@@ -87,7 +87,7 @@ comparison:
       type: dict
 needs_fingerprint:
   description:
-    - Whether the fingerprint from before the change must be compared too, with M(dbfleet.upgrade.influxdb_fingerprint).
+    - Whether the verification is incomplete without the fingerprint from before the change, which only the roles compare.
     - This is the case if the metadata is not in a C(meta.db), or the upgrade was made without a snapshot and never verified.
   returned: success
   type: bool

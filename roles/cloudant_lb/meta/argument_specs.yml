@@ -91,7 +91,7 @@ argument_specs:
     author: dbfleet contributors
     short_description: Fail over, upgrade HAProxy and fail back
     description:
-      - See M(dbfleet.upgrade.node_swap). Sets C(fleet_swap).
+      - A package change survives a lost connection. Sets C(fleet_swap).
     options: *options
   verify:
     author: dbfleet contributors

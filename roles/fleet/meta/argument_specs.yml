@@ -419,7 +419,7 @@ argument_specs:
       - For path roles. Adds to C(fleet_findings), and lists the packages that must be removed in C(fleet_displaced).
     options:
       fleet_offer:
-        description: The package, as M(dbfleet.upgrade.fleet_package) or M(dbfleet.upgrade.node_package_info) describes it.
+        description: The package's name, version, architecture, relations and files, as read from its file or a node's repository.
         type: dict
         required: true
       fleet_replaced:
@@ -435,9 +435,9 @@ argument_specs:
     author: dbfleet contributors
     short_description: Stage and verify the target and rollback packages
     description:
-      - For path roles. Sets C(fleet_new_package) and C(fleet_old_package), results of M(dbfleet.upgrade.node_package).
+      - For path roles. Sets C(fleet_new_package) and C(fleet_old_package), each with the C(path) and C(sha256) of the staged file.
       - C(fleet_old_package) is empty if C(rollback-none) was accepted.
-      - Stages the packages in C(fleet_displaced), and sets C(fleet_displaced_packages) for M(dbfleet.upgrade.node_swap).
+      - Stages the packages in C(fleet_displaced), which a rollback reinstalls, and lists them in C(fleet_displaced_packages).
     options:
       fleet_change:
         description: The package change.

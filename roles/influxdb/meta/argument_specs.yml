@@ -94,8 +94,10 @@ argument_specs:
         default: 3
       influxdb_convert_shards:
         description:
-          - Convert b1 and bz1 shards, which the target cannot read. Downtime grows with their size. The original files are kept beside the data directory.
-          - The smallest shard of each format is converted on a copy first. See M(dbfleet.upgrade.influxdb_convert_shards).
+          - Convert b1 and bz1 shards, which the target cannot read. Downtime grows with their size. The original files are kept in C(DATA_DIR.dbfleet-b1).
+          - The smallest shard of each format is converted on a copy first.
+          - If the conversion loses a point, other than NaN and infinite values, all
+            shards are restored. A shard with points only in its WAL is refused until a restart of the old version has flushed them.
         type: bool
         default: false
       influxdb_tsm_program:
@@ -187,7 +189,7 @@ argument_specs:
     author: dbfleet contributors
     short_description: Change the version in one operation on the node
     description:
-      - See M(dbfleet.upgrade.node_swap). Sets C(fleet_swap).
+      - Installs the package, restarts the service and waits for the new version. This continues if the connection is lost. Sets C(fleet_swap).
     options: *options
   verify:
     author: dbfleet contributors
@@ -206,7 +208,7 @@ argument_specs:
     author: dbfleet contributors
     short_description: Restore the old version and verify it
     description:
-      - See M(dbfleet.upgrade.node_swap). Points written since the upgrade are kept, unless O(influxdb_rollback_data=snapshot).
+      - Points written since the upgrade are kept, unless O(influxdb_rollback_data=snapshot).
       - Index files that the old version cannot use move to C(DATA_DIR.dbfleet-aside). From 1.11 or later, those are the C(_series) and the
         tsi1 indexes of each database whose series file was compacted. Across 1.11 or 2.5 after a crash, they are C(fields.idx) and
         C(fields.idxl) in the shards that have a C(fields.idxl). Across 1.7, 1.5 or 1.4, they are the tsi1 indexes. Across 1.5, they include

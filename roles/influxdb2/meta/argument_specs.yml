@@ -44,7 +44,7 @@ argument_specs:
     author: dbfleet contributors
     short_description: Change the version in one operation on the node
     description:
-      - See M(dbfleet.upgrade.node_swap). Sets C(fleet_swap).
+      - Installs the package, restarts the service and waits for the new version. This continues if the connection is lost. Sets C(fleet_swap).
     options: *options
   verify:
     author: dbfleet contributors
@@ -62,5 +62,5 @@ argument_specs:
     author: dbfleet contributors
     short_description: Restore the old version and verify it
     description:
-      - See M(dbfleet.upgrade.node_swap). Points written since the upgrade are kept, unless C(influxdb_rollback_data) is V(snapshot).
+      - Points written since the upgrade are kept, unless C(influxdb_rollback_data) is V(snapshot).
     options: *options
