@@ -47,7 +47,7 @@ def refuse_other_swap(record, request):
     if not record or record["id"] == request.id or record["finished"]:
         return
     problem = "another swap is unfinished on this node: {0}, state {1}, step {2}"
-    remedy = "finish it first: call node_swap with id {0} and state=swapped or state=restored"
+    remedy = "repeat the command that began {0}, or roll that change back"
     raise FleetError(problem.format(record["id"], record["state"], record["step"]), remedy=remedy.format(record["id"]))
 
 

@@ -39,8 +39,8 @@ REMEDIES = {
     "migrating": "wait for it to finish (influxdb_migrate_data), then run again",
     "unmarked": "migrate them first (influxdb_migrate_data), and move away directories that are not shards",
     "not-migrated": (
-        "compare the data with that of 0.7 (influxdb_legacy_fingerprint). If it differs, remove the MIGRATED files of these "
-        "shards and migrate again; otherwise remove the directories manually"
+        "compare the data with that of 0.7. If it differs, remove the MIGRATED files of these shards and migrate "
+        "again; otherwise remove the directories manually"
     ),
     "place": "remove the directories and their link targets manually",
     "not-removed": "run as root, check for immutable files (lsattr) and disk errors, then run again",

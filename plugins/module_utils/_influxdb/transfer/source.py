@@ -215,7 +215,8 @@ class Source(object):
         old_shards = sorted(path_text(path) for path in paths if os.path.isfile(path))
         if old_shards:
             message = "These shards are not in the format tsm1: {0}".format(name_list(old_shards))
-            raise FleetError(message, remedy="convert them with influxdb_convert_shards", reason="source")
+            remedy = "convert them with influx_tsm, or in an upgrade with influxdb_convert_shards: true"
+            raise FleetError(message, remedy=remedy, reason="source")
         if not any(os.path.isdir(path) for path in paths):
             message = "None of the server's shards is in {0}".format(path_text(self.dirs["data"]))
             raise FleetError(message, remedy="correct data_dir", reason="source")

@@ -92,7 +92,7 @@ def _remove_or_measure(db: InfluxLegacy) -> str:
         raise FleetError(
             f"The old shards were not removed: {db.fleet.state_dir}/backup has no record of a complete verification of their migration",
             remedy="if the verification was partial, add verification-partial to fleet_accept. Otherwise compare the data with that"
-            " of 0.7, and remove the shards with the module influxdb_migrated_shards",
+            " of 0.7, and manually remove the shards in db/shard_db of the data directory that have a MIGRATED file",
             acceptable=[ACCEPT_PARTIAL],
         )
     result = db.host.call(

@@ -1487,7 +1487,7 @@ class TestRefusal(object):
         assert killed_swap(host, 12, id="first")
         with pytest.raises(FleetError) as caught:
             swap(host, id="second")
-        assert "call node_swap with id first" in str(caught.value)
+        assert "repeat the command that began first" in str(caught.value)
 
     def test_copies_of_another_version(self, host):
         swap(host)
