@@ -96,8 +96,8 @@ argument_specs:
         description:
           - Convert b1 and bz1 shards, which the target cannot read. Downtime grows with their size. The original files are kept in C(DATA_DIR.dbfleet-b1).
           - The smallest shard of each format is converted on a copy first.
-          - If the conversion loses a point, other than NaN and infinite values, all
-            shards are restored. A shard with points only in its WAL is refused until a restart of the old version has flushed them.
+          - If the conversion loses a point, other than NaN and infinite values, all shards are restored.
+          - A shard with points only in its WAL is refused until a restart of the old version has flushed them.
         type: bool
         default: false
       influxdb_tsm_program:
