@@ -26,8 +26,10 @@ from ._inputs.values import as_list
 from ._node.fleet import STATE_DIR
 from ._node.gates import fail_on
 from ._node.inventory import UNREADABLE_REMEDY, read_error, unreadable_peers, unreadable_problem
-from ._records import Facts, Result
+from ._records import Facts
+from ._records.cleanup import CleanupEntry, CleanupResult
 from ._report.formatting import names, size
+from ._steps.modules import NODE_CLEANUP
 from ._steps.scope import Fact, Role, Scope, Setting, flag, text
 from ._versions import release
 
@@ -41,8 +43,8 @@ class Cleanup(Scope):
     cluster_members = Setting(as_list, "fleet_cluster_members", [])
     accept_entries = Setting(read_entries, "fleet_accept", [])
 
-    survey = Fact[Result]({})  # results of node_cleanup
-    result = Fact[Result]({})
+    survey = Fact[CleanupResult]({})
+    result = Fact[CleanupResult]({})
 
     @property
     def options(self) -> Facts:
@@ -60,7 +62,7 @@ def measure(cleanup: Cleanup) -> Facts:
     """Survey the node. Return the lines to show, and the state directories of the members outside the run."""
     host = cleanup.host
     host_in_check_mode = host if host.check_mode else host.dry_run
-    cleanup.survey = host_in_check_mode.attempt("node_cleanup", **cleanup.options)
+    cleanup.survey = host_in_check_mode.attempt(NODE_CLEANUP, **cleanup.options)
     if problem := _unreadable_peer(cleanup):
         cleanup.survey = {"failed": True, "msg": f"Nothing was removed: {problem}. What to do: {UNREADABLE_REMEDY}."}
     if doubt := _doubt(cleanup):
@@ -122,7 +124,7 @@ def survey_peer(cleanup: Cleanup) -> Facts:
         "state_dir": cleanup.variables["__cleanup_measured"]["state_dirs"][peer],
         "accept": ids_for(cleanup.accept_entries, [peer]),
     }
-    return cleanup.host.dry_run.attempt("node_cleanup", **options)
+    return cleanup.host.dry_run.attempt(NODE_CLEANUP, **options)
 
 
 def remove(cleanup: Cleanup) -> Facts:
@@ -136,7 +138,7 @@ def remove(cleanup: Cleanup) -> Facts:
         reason = former_formats.NEEDED.format(names(needed_by))
         return {"lines": [f"A real run keeps {former_formats.NAME}: {reason}."]}
     login = _couchdb_login(cleanup)
-    cleanup.result = host.call("node_cleanup", former_formats_needed_by=needed_by, **login, **cleanup.options)
+    cleanup.result = host.call(NODE_CLEANUP, former_formats_needed_by=needed_by, **login, **cleanup.options)
     return {"lines": cleanup_listing(cleanup.result, is_dry_run=False)}
 
 
@@ -172,7 +174,7 @@ def _members_with_former_formats(cleanup: Cleanup) -> list[str]:
     return members
 
 
-def _needs_former_formats(survey: Facts, is_cleaned_too: bool) -> bool:
+def _needs_former_formats(survey: CleanupResult, is_cleaned_too: bool) -> bool:
     if "couchdb" not in survey:
         return True
     versions = [survey["couchdb"]["installed"]]
@@ -181,7 +183,7 @@ def _needs_former_formats(survey: Facts, is_cleaned_too: bool) -> bool:
     return not all(version and READS_BOTH.applies_to(release(version)) for version in versions)
 
 
-def _has_setting(entries: Sequence[Facts]) -> bool:
+def _has_setting(entries: Sequence[CleanupEntry]) -> bool:
     return any(entry["kind"] == former_formats.KIND for entry in entries)
 
 
@@ -213,7 +215,7 @@ def cleanup_peers(name: str, hostvars: Mapping[str, Facts], hosts: Sequence[str]
     return [host for host in hosts if not read_error(host, hostvars) and _cluster(hostvars[host]) == cluster]
 
 
-def cleanup_listing(result: Facts, is_dry_run: bool) -> list[str]:
+def cleanup_listing(result: CleanupResult, is_dry_run: bool) -> list[str]:
     """Return the result of node_cleanup as lines of text."""
     verb = "would remove" if is_dry_run else "removed"
     lines = []
@@ -245,11 +247,11 @@ def cleanup_listing(result: Facts, is_dry_run: bool) -> list[str]:
     return lines
 
 
-def _sizes(entry: Facts) -> str:
+def _sizes(entry: CleanupEntry | CleanupResult) -> str:
     return f"{size(entry['bytes'])}, frees {size(entry['freed_bytes'])}"
 
 
-def _permits_cleanup(survey: Facts | None) -> bool:
+def _permits_cleanup(survey: CleanupResult | None) -> bool:
     """Return whether a survey ran to its end, and found no blocker."""
     if not survey:
         return False

@@ -197,7 +197,7 @@ _Node = TypedDict(
 
 
 class Found(Backup, _Node):
-    """The result of node_restore, which documents the fields."""
+    """What node_restore reports about the node and the chosen backup."""
 
 
 # The result outlook

@@ -55,7 +55,7 @@ from .._records.packages import (
 )
 from .._records.plan import PlanEntry, PlanFinding, Planning, PlanRecord
 from .._records.run import BatchInfo, CheckedPeer, HostSettings, Peer, RunInfo, RunSettings, RunStart, WaveTiming
-from .._steps.modules import NODE_COPIES
+from .._steps.modules import NODE_COPIES, NODE_RECORD
 from .._steps.scope import Fact, LargeFact, Scope, Setting, flag, optional_flag, raw, text
 from .._versions import is_ahead
 
@@ -372,7 +372,7 @@ class Fleet(Scope):
 
         Call this before the step that takes the node out of service.
         """
-        self.host.call("node_record", state_dir=self.state_dir, open={role: details})
+        self.host.call(NODE_RECORD, state_dir=self.state_dir, open={role: details})
 
     def has_finding(self, id_: str) -> bool:
         return any(finding["id"] == id_ for finding in self.findings)

@@ -126,7 +126,7 @@ def survey(fleet: Fleet, product: Product[Any]) -> None:
 
 
 def _inspect_directory(fleet: Fleet, found: BackupSurvey) -> None:
-    listing = fleet.host.dry_run.call("node_backup", state="inspected", **_location(fleet, found["directory"]))
+    listing = fleet.host.dry_run.call(NODE_BACKUP, state="inspected", **_location(fleet, found["directory"]))
     found["backups"] = [backup for backup in listing["backups"] if concerns(backup["product"], fleet.product)]
     found["file_system"] = listing["file_system"]
     found["package_stages"] = _package_stages(fleet, found["directory"], listing)
@@ -149,7 +149,7 @@ def _package_stages(fleet: Fleet, directory: str, listing: Facts) -> list[str]:
 def _measure(fleet: Fleet, product: Product[Any], found: BackupSurvey) -> None:
     contents = _contents(fleet, product)
     found["members"] = contents["server"]["members"]
-    checked = fleet.host.dry_run.call("node_backup", state="copied", **_location(fleet, found["directory"]), **contents)
+    checked = fleet.host.dry_run.call(NODE_BACKUP, state="copied", **_location(fleet, found["directory"]), **contents)
     name = _node(fleet)["package"]["name"]
     package = packages.find_rollback_package(fleet, name, found["version"])
     if "source" not in package and len(found["package_stages"]) > 1:  # a rebuild may lack only the disk space

@@ -8,17 +8,20 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
+from typing import TypeVar
 
 from ...module_utils._errors import FleetError, abridged, error_in
 from ...module_utils._verdict import ACCEPT_PARTIAL, objection
 from .._ansible import console
-from .._records import Facts, Finding, HostVars, Result
+from .._records import Facts, Finding, HostVars
 from .._records.change import Swap
 from .._records.plan import PlanEntry, PlanRecord
 from .._steps.host import Host
 from .checks import blocker_messages, blocking_findings
 from .fleet import Fleet
 from .inventory import UNREADABLE_REMEDY, unreadable_problem
+
+T = TypeVar("T")
 
 _FIRST_SHOWN_RETRY = 2
 _SHOW_EVERY = 10
@@ -38,7 +41,7 @@ def fail_on(problem: str | None) -> None:
         raise FleetError(problem)
 
 
-def poll(host: Host, query: Callable[[], Result], error_of: Callable[[Result], str], retries: int) -> Result:
+def poll(host: Host, query: Callable[[], T], error_of: Callable[[T], str], retries: int) -> T:
     """Repeat a query every second while its result has an error. Return the last result, even if it still has one."""
     result = query()
     # Queries that time out must not multiply the wait.

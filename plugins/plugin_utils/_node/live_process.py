@@ -26,6 +26,7 @@ from ...module_utils._host.procfs import parse_stat
 from .._ansible.raw import NoResultError
 from .._records import Facts
 from .._records.node import LiveProcess
+from .._steps.modules import NODE_INFO
 from .checks import finding
 from .fleet import Fleet
 
@@ -118,7 +119,7 @@ def _follow(fleet: Fleet, when: str) -> str:
     fleet.live_process = {}
     try:
         info = fleet.host.call(
-            "node_info",
+            NODE_INFO,
             package=ended["package"],
             program=ended["program"],
             service=ended["service"],

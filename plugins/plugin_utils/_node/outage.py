@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import time
 
-from .._records import Facts
+from .._records.balancer import HttpWatch
 from .._records.change import Outage, Outcome, Swap
 from .fleet import Fleet
 
@@ -82,7 +82,7 @@ def _seconds_since_ready(swap: Swap) -> float:
     return 0.0
 
 
-def add_watch(fleet: Fleet, watch: Facts) -> None:
+def add_watch(fleet: Fleet, watch: HttpWatch) -> None:
     """Count a result of http_watch for the address that clients use. It takes the place of the node's own outages."""
     if "requests" not in watch:
         return

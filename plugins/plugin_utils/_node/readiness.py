@@ -8,13 +8,14 @@ from __future__ import annotations
 
 from ...module_utils._host.procfs import mask_logins
 from .._records import Facts, Finding
+from .._records.node import StartInfo
 from .checks import finding
 
 PROBE_SECONDS = 20
 """The time for a busy server to respond."""
 
 
-def probe_findings(probe: Facts, start_info: Facts) -> list[Finding]:
+def probe_findings(probe: Facts, start_info: StartInfo) -> list[Finding]:
     """Return an error if the running server has failed a probe. start_info is the result of node_start_info."""
     if not probe or not start_info["not_ready"]:
         return []

@@ -45,7 +45,7 @@ class Finding(FindingDetails):
 
 
 class ModuleResult(TypedDict, total=False):
-    """What Ansible lets any module return. A subclass adds what one module documents; after a failure, that is missing."""
+    """What Ansible lets any module return. A subclass adds its own keys; after a failure, those are missing."""
 
     changed: bool
     failed: bool

@@ -33,15 +33,15 @@ class Copies(ModuleResult, total=False):
 
 
 class SnapshotPlan(TypedDict, total=False):
-    """The snapshot that a swap will take, as influxdb_snapshot_info documents it."""
+    """The snapshot that a swap will take, as influxdb_snapshot_info predicts it."""
 
     mode: str
     path: str
-    bytes: int
-    copied_bytes: int
+    bytes: int  # the most that it can hold
+    copied_bytes: int  # what it needs immediately
     linked_bytes: int
     free_bytes: int
-    spare_bytes: int
+    spare_bytes: int  # free on the data's disk afterwards
     fits: bool
 
 
@@ -98,7 +98,7 @@ class Swap(ModuleResult, total=False):
     kept: SwapBackup
     log_tail: list[str]
     run: str
-    disconnected: float
+    disconnected: float  # the seconds in which the controller could not reach the node
 
 
 class HealthOptions(TypedDict, total=False):
@@ -269,3 +269,11 @@ class JournalEntry(TypedDict, total=False):
     detail: str
     former: EndedPhase | None
     data: dict[str, str]
+
+
+class JournalResult(ModuleResult, total=False):
+    """The result of node_journal."""
+
+    entry: Facts  # the line, if it is on the node
+    package_lock: str  # the process that holds the package manager's lock when a phase starts
+    reason: str

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TypedDict
 
-from . import ModuleResult
+from . import Facts, ModuleResult
 
 
 class ContainerSelection(TypedDict, total=False):
@@ -19,6 +19,7 @@ class ContainerSelection(TypedDict, total=False):
     program: str
     package: str  # the name that the server has as a package
     root: str  # the directory with the host's copy of the container's configuration
+    mounts: list[Facts]
     files: list[str]  # those that define the container
     updaters: list[list[str]]  # the name and the source of each
 

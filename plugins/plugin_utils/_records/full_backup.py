@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any, Literal, TypedDict
 
+from ...module_utils._restore.records import Found, Outlook
 from . import Facts, Finding, ModuleResult
 from .container import Container
 
@@ -117,6 +118,7 @@ class FinishedBackup(TypedDict, total=False):
 
     name: str
     path: str
+    product: str
     version: str
     began: float
     ended: float
@@ -145,3 +147,14 @@ class BackupSurvey(TypedDict, total=False):
     free_bytes: int
     package_stages: list[str]  # where the package can wait for its copy, the best first
     other_bytes: int  # what the upgrade itself needs on that file system
+
+
+class RestoreResult(Found, ModuleResult, total=False):
+    """The result of node_restore."""
+
+    outlook: Outlook  # alone, with the states predicted and reviewed
+
+    # After a failure:
+    reason: str
+    returned: bool  # the node serves what it had before
+    log_tail: list[str]

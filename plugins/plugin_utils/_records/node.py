@@ -44,16 +44,27 @@ class NodeState(TypedDict, total=False):
     is_resolved: bool  # by this run
 
 
-class NodeInfo(TypedDict):
-    """The result "node" of the module node_info, which documents each part."""
+class ProductInfo(TypedDict):
+    """What node_info reports about each product. See module_utils/_node_info.py."""
 
-    machine: Facts
     package: Facts
-    unprotected_conffiles: Mapping[str, list[str]]
+    managed_by: Facts  # {} without the option survey
     service: Facts
     processes: list[Facts]
+    containers: list[str]  # the names of those in which the program runs
     environment: Mapping[str, str]
     has_proxy: bool
+
+
+class OtherProduct(ProductInfo, total=False):
+    state: Facts  # only if the option names its product
+
+
+class NodeInfo(ProductInfo):
+    """The result "node" of node_info."""
+
+    machine: Facts
+    unprotected_conffiles: Mapping[str, list[str]]
     state: Facts
     disk: Facts
 
@@ -161,7 +172,7 @@ class Lock(TypedDict, total=False):
     target: str
     path: str
     user: str
-    controller: Facts  # identity() in action/node_lock.py
+    controller: Facts  # identity() in _operations/node_lock.py
     acquired: float
     renewed: float
     pulse: int  # the seconds between renewals while the node is at risk
@@ -188,3 +199,40 @@ class Slurped(ModuleResult, total=False):
 
     source: str  # the path
     content: str  # in Base64
+
+
+class Inspection(ModuleResult, total=False):
+    """The result of node_info."""
+
+    node: NodeInfo
+    others: list[OtherProduct]
+    files: dict[str, Slurped]
+
+
+class StartInfo(ModuleResult, total=False):
+    """The result of node_start_info."""
+
+    problems: list[str]
+    subjects: list[str]
+    not_ready: str  # the response that fails the probe, or ""
+
+
+class RejectedClients(TypedDict, total=False):
+    rejected: str
+    subjects: list[str]
+    gap: str  # why some clients cannot be seen, or ""
+
+
+class HealthInfo(ModuleResult, total=False):
+    """The result of node_health_info."""
+
+    problem: str  # "" for a healthy server
+    crashes: int  # since the last change, without accepted_crashes
+    accepted_crashes: int  # those before the option period
+    clients: RejectedClients  # only with that option, and not after a failed probe
+
+
+class NoteResult(ModuleResult, total=False):
+    """The result of node_note."""
+
+    path: str

@@ -23,7 +23,7 @@ from .._deprecated.facts import RELEASED_NAMES
 from .._records import Facts, HostVars, Result
 from .._records.node import Slurped
 from .errors import CRASHED, reason, require_success, variable_error
-from .modules import SLURP, Module, R
+from .modules import NODE_NOTE, SLURP, Module, R
 from .queue import CallQueue
 
 MODULE_FACTS = ("discovered_interpreter_python", "fleet_timeline")
@@ -196,6 +196,14 @@ class Host:
         """Like attempt(), together with the step's next call. Return a function that gives the result."""
         return self.queue(module, arguments)
 
+    @overload
+    def call_later(self, module: Module[R], then: Callable[[R], None] | None = None, /, **arguments: Any) -> None:
+        pass
+
+    @overload
+    def call_later(self, module: str, then: Callable[[Result], None] | None = None, /, **arguments: Any) -> None:
+        pass
+
     def call_later(
         self, module: Module[R] | str, then: Callable[[Any], None] | None = None, /, **arguments: Any
     ) -> None:
@@ -306,7 +314,7 @@ class Host:
     def write_json(self, path: str, document: Any, preceded_by: Facts | None = None) -> None:
         """Write a JSON document into the state directory. preceded_by: others, by path, that the call writes first."""
         texts = {other_path: json.dumps(other) for other_path, other in (preceded_by or {}).items()}
-        self.call("node_note", path=path, content=json.dumps(document), preceded_by=texts or None)
+        self.call(NODE_NOTE, path=path, content=json.dumps(document), preceded_by=texts or None)
 
     def remove_files(self, paths: Sequence[str]) -> None:
         """Remove some of the collection's own files, without the cost of a module or a reported change."""

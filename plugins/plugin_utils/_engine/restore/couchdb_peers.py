@@ -16,6 +16,7 @@ from ..._products.cloudant_db import replications
 from ..._products.cloudant_db.steps import restored_members
 from ..._records import Facts, Finding, Result
 from ..._records.full_backup import Replications
+from ..._steps.modules import CLOUDANT_COPIES_INFO
 from ..._steps.scope import flag
 from ..playbook_command import PlaybookCommand
 from . import couchdb_wording as text
@@ -38,7 +39,7 @@ def read_sequences(node: Restore) -> None:
     directory = f"{node.found['path']}/files{node.found['manifest']['data']['database']}"
     # An unfinished restore goes on without the backup's storage. follow_up() reports what that leaves out.
     with suppress(FleetError):
-        node.sequences = json.dumps(node.host.call("cloudant_copies_info", database_dir=directory)["sequences"])
+        node.sequences = json.dumps(node.host.call(CLOUDANT_COPIES_INFO, database_dir=directory)["sequences"])
 
 
 def _sequences(node: Restore) -> dict[str, Facts]:

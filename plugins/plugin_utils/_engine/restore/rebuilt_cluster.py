@@ -14,6 +14,8 @@ from ..._products.cloudant_db.balancers import without_login
 from ..._products.cloudant_db.detection import PORT, addresses
 from ..._products.cloudant_db.steps import restored_members
 from ..._records import Facts, Result
+from ..._records.couchdb import SecuritySync
+from ..._steps.modules import CLOUDANT_SECURITY_SYNC
 from .scope import Restore
 
 MAINTENANCE_WAIT = 60
@@ -108,8 +110,8 @@ class RebuiltCluster:
             options = {"node": self.name, "interval": INTERVAL, "stall_timeout": stall_timeout or self._sync_limit}
             self._client.call("cloudant_sync", nodes=self._members, **options, **self._options)
 
-    def repair(self) -> Result:
+    def repair(self) -> SecuritySync:
         """Give the member what the sync does not cover."""
         rebuilt = {"stall_timeout": self._sync_limit}
         options = {"nodes": self._members, "wait": self.wait, "rebuilt": rebuilt}
-        return self._client.call("cloudant_security_sync", **options, **self._options)
+        return self._client.call(CLOUDANT_SECURITY_SYNC, **options, **self._options)

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from functools import cached_property
-from typing import TypedDict, cast
+from typing import TypedDict
 
 from ....module_utils._errors import FleetError, error_in
 from ....module_utils._host.undo_points import UNDO
@@ -18,6 +18,7 @@ from ..._node.fleet import Fleet
 from ..._records import Facts, Finding, Severity
 from ..._records.full_backup import Replications
 from ..._report.formatting import names
+from ..._steps.modules import NODE_RESTORE
 from ..._steps.scope import Fact
 from .choice import successors
 
@@ -116,14 +117,14 @@ class Restore(Fleet):
 
     def inspect(self, name: str) -> None:
         """Read a backup's manifest. Without a name, it is that of an unfinished restore, or else the newest."""
-        self.found = cast(Found, self.host.call("node_restore", state="inspected", **self._options(name)))
+        self.found = self.host.call(NODE_RESTORE, state="inspected", **self._options(name))
         if not self.is_undo:
             self.source = self.found["manifest"]["host"]
 
     def check(self) -> None:
         """Run the checks that need no copy."""
         options = self._options(self.found["name"])
-        checked = cast(Found, self.host.dry_run.call("node_restore", state="prepared", **options))
+        checked = self.host.dry_run.call(NODE_RESTORE, state="prepared", **options)
         self.found = {**self.found, "files": checked.get("files", {})}
         if self.is_rebuild:  # the inspection was that for a restore
             self.found = {**self.found, "restored": checked["restored"], "earlier": checked["earlier"]}
@@ -131,24 +132,24 @@ class Restore(Fleet):
     def reach(self, state: str, again: bool = False) -> None:
         """Bring the node to a state of node_restore."""
         options = self._options(self.found["name"])
-        result = self.host.call("node_restore", state=state, again=again, members=self.backup_members, **options)
+        result = self.host.call(NODE_RESTORE, state=state, again=again, members=self.backup_members, **options)
         if state in ("started", "rebuilt"):
-            self.result = cast(Found, result)
+            self.result = result
         self.steps += [state]
 
     def outlook(self, state: str, credentials: Facts) -> Outlook:
         """Return what the node reads in the server's files. If the module fails, that is only the problem."""
         options = {**self._options(self.found["name"]), "credentials": credentials}
-        result = self.host.attempt("node_restore", state=state, **options)
+        result = self.host.attempt(NODE_RESTORE, state=state, **options)
         if result.get("failed"):
             problem = error_in(result).problem
             return {"problem": problem, "sending": {"problem": problem}, "hold": {"problem": problem}}
-        return cast(Outlook, result["outlook"])
+        return result["outlook"]
 
     def try_cookie(self, peers: list[str]) -> dict[str, bool | None]:
         """Return whether each of these Erlang nodes accepts the backup's cookie, or None where that is unknown."""
-        result = self.host.call("node_restore", state="predicted", peers=peers, **self._options(self.found["name"]))
-        return cast(Outlook, result["outlook"])["cookie"]
+        result = self.host.call(NODE_RESTORE, state="predicted", peers=peers, **self._options(self.found["name"]))
+        return result["outlook"]["cookie"]
 
     def _rebuild_credentials(self) -> Facts | None:
         if not self.is_rebuild:

@@ -25,6 +25,7 @@ from ..._products.registry import BY_ROLE
 from ..._records import Facts
 from ..._records.change import EndedPhase, JournalEntry, Outcome
 from ..._steps.errors import hook_reason, reason
+from ..._steps.modules import NODE_HOLD, NODE_NOTE
 from ..absence import Found
 from ..hooks import after_hook_failure, hooks_finished
 from ..outcome import failure, node_objection, rollback_outcome
@@ -97,7 +98,7 @@ def _wait_for_package_manager(fleet: Fleet, phase: str, journal_result: Facts) -
     holder = journal_result.get("package_lock")
     if holder and not fleet.binary:  # an archive install does not use it
         announce(fleet, phase, "note", f"waiting for the package manager, which is locked by {holder}")
-        fleet.host.call("node_hold", state="idle", state_dir=fleet.state_dir)
+        fleet.host.call(NODE_HOLD, state="idle", state_dir=fleet.state_dir)
 
 
 def finish_phases(fleet: Fleet) -> None:
@@ -251,7 +252,7 @@ def mark_hooks_pending(fleet: Fleet) -> None:
     content = fleet.run.id
     if "before_node" not in fleet.hook_files and not Found(fleet.host).hooks:
         content += " undrained"
-    fleet.host.call("node_note", path=f"{fleet.state_dir}/hooks-pending", content=content)
+    fleet.host.call(NODE_NOTE, path=f"{fleet.state_dir}/hooks-pending", content=content)
 
 
 def finish_hooks(fleet: Fleet) -> None:

@@ -18,8 +18,8 @@ from ....module_utils._errors import FleetError
 from ..._node import live_process
 from ..._node.fleet import Fleet
 from ..._products.registry import BY_ROLE
-from ..._records import Result
 from ..._records.change import HealthOptions
+from ..._records.node import HealthInfo
 from ..hooks import succeeded
 from ..utility import unlock
 from . import relapse
@@ -118,7 +118,7 @@ def _check_unchanged_server(fleet: Fleet) -> None:
     fleet.outcome = {"status": "refused", "phase": "stage", "reason": error}
 
 
-def _health_with_retries(fleet: Fleet) -> Result:
+def _health_with_retries(fleet: Fleet) -> HealthInfo:
     for _retry in range(RETRIES):
         try:
             return _health(fleet)
@@ -134,7 +134,7 @@ def _checks_clients(fleet: Fleet) -> bool:
     return fleet.direction == "rollback" and "fleet_wave" not in fleet.variables
 
 
-def _health(fleet: Fleet) -> Result:
+def _health(fleet: Fleet) -> HealthInfo:
     change = ""
     if _checks_clients(fleet):
         change = fleet.plan_node.get("backup_id") or fleet.earlier_rollback.get("change", "")

@@ -34,7 +34,7 @@ from ..._records import Facts, Result
 from ..._records.node import LockResult
 from ..._records.run import CheckedPeer, Peer
 from ..._steps.errors import hook_reason, inspection_finding, reason, variable_error
-from ..._steps.modules import NODE_LOCK
+from ..._steps.modules import NODE_INFO, NODE_LOCK
 from ..absence import Found, is_left_out
 from ..detection import detected, machine
 from ..hook_findings import hook_failure, read_findings
@@ -207,7 +207,7 @@ def read_peer_state(fleet: Fleet) -> Facts:
     """Return the packages, the service and the records of the peer to which the task is delegated."""
     peer: CheckedPeer = fleet.variables["item"]
     return fleet.host.attempt(
-        "node_info",
+        NODE_INFO,
         package=peer["package"],
         program=peer["program"],
         service=peer["service"],

@@ -14,9 +14,10 @@ from ansible.errors import AnsibleConnectionFailure
 from ....module_utils._errors import FleetError
 from ..._node.fleet import Fleet
 from ..._records import Facts
-from ..._records.change import EndedPhase, JournalEntry
+from ..._records.change import EndedPhase, JournalEntry, JournalResult
 from ..._report import accepted_loss
 from ..._steps.errors import ModuleError
+from ..._steps.modules import NODE_JOURNAL
 from ..history import package_id
 from ..outcome import comparison
 from . import pulse
@@ -25,13 +26,13 @@ from .locks import record_loss
 
 def announce(fleet: Fleet, phase: str, state: str, detail: str | None = None) -> None:
     """Record an event without writing to the node."""
-    fleet.host.call("node_journal", run_id=fleet.run.id, phase=phase, state=state, detail=detail, write=False)
+    fleet.host.call(NODE_JOURNAL, run_id=fleet.run.id, phase=phase, state=state, detail=detail, write=False)
 
 
-def journal(fleet: Fleet, phase: str, state: str, detail: str, former: EndedPhase | None = None) -> Facts:
+def journal(fleet: Fleet, phase: str, state: str, detail: str, former: EndedPhase | None = None) -> JournalResult:
     """Record an event on the node too. former ends the previous phase in the same call. Fails if the lock is lost."""
     entry = _entry(fleet, phase, state, detail, former)
-    result = fleet.host.attempt("node_journal", **entry)
+    result = fleet.host.attempt(NODE_JOURNAL, **entry)
     _conclude(fleet, entry, result)
     return result
 
@@ -39,7 +40,7 @@ def journal(fleet: Fleet, phase: str, state: str, detail: str, former: EndedPhas
 def announce_entry(fleet: Fleet, phase: str, state: str, detail: str, former: EndedPhase | None = None) -> JournalEntry:
     """Do the controller's part of journal(), and return the entry for queue_entry()."""
     entry = _entry(fleet, phase, state, detail, former)
-    fleet.host.call("node_journal", **entry, write=False)
+    fleet.host.call(NODE_JOURNAL, **entry, write=False)
     return entry
 
 
@@ -55,7 +56,7 @@ def queue_entry(fleet: Fleet, entry: JournalEntry, if_packages_locked: Callable[
             if_packages_locked(result)
 
     stops_at = ["failed", "package_lock"] if if_packages_locked else ["failed"]
-    fleet.host.queue("node_journal", {**entry, "once": True}, stops_at, conclude)
+    fleet.host.queue(NODE_JOURNAL, {**entry, "once": True}, stops_at, conclude)
 
 
 def _entry(fleet: Fleet, phase: str, state: str, detail: str, former: EndedPhase | None) -> JournalEntry:

@@ -17,7 +17,9 @@ from ..._inputs.accept import crashes_accepted_until
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
 from ..._products.registry import BY_ROLE
-from ..._records import Facts, Finding, Result
+from ..._records import Finding
+from ..._records.node import HealthInfo
+from ..._steps.modules import NODE_HEALTH_INFO
 from ..._steps.scope import text
 
 _REMEDY = (
@@ -25,7 +27,7 @@ _REMEDY = (
 )
 
 
-def read_health(fleet: Fleet, change: str, **options: Any) -> Result:
+def read_health(fleet: Fleet, change: str, **options: Any) -> HealthInfo:
     """Return the result of node_health_info. change: the id of the upgrade whose clients are to be checked, or ""."""
     accepted_until: float = crashes_accepted_until(fleet.accept)
     if fleet.is_watched:
@@ -38,10 +40,10 @@ def read_health(fleet: Fleet, change: str, **options: Any) -> Result:
         # The engine runs without the role's defaults, which are empty for these.
         login = {option: text(fleet.variables.get(name)) or None for option, name in product.login_variables.items()}
         options["clients"] = {"backup_dir": fleet.backup_dir_of(change), "period": fleet.clients_period, **login}
-    return fleet.host.call("node_health_info", **options, state_dir=fleet.state_dir, product=fleet.product or None)
+    return fleet.host.call(NODE_HEALTH_INFO, **options, state_dir=fleet.state_dir, product=fleet.product or None)
 
 
-def record_clients(fleet: Fleet, health: Facts) -> Finding | None:
+def record_clients(fleet: Fleet, health: HealthInfo) -> Finding | None:
     """Add the findings for the clients in a result of read_health(). Return the blocker, if there is one."""
     clients = health.get("clients", {})
     if clients.get("gap"):

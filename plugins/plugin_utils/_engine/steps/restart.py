@@ -11,6 +11,7 @@ from ..._node.fleet import Fleet
 from ..._node.readiness import probe_findings
 from ..._products.registry import BY_ROLE
 from ..._records import Facts
+from ..._steps.modules import NODE_START_INFO
 from . import container
 from .handback import node_record
 
@@ -33,7 +34,7 @@ def check_start(fleet: Fleet) -> None:
     options = {"service": service["name"], "user": service["user"], "process": service["pid"], **needs}
     if fleet.runtime:  # its user and addresses are not the host's
         options.update(user="root", hosts=[])
-    start_info = fleet.host.call("node_start_info", **options, ready=probe or None)
+    start_info = fleet.host.call(NODE_START_INFO, **options, ready=probe or None)
     fleet.findings += probe_findings(probe, start_info)
     if problems := start_info["problems"]:
         message = f"The next start of {service['name']} would fail, or leave something unserved: {'; '.join(problems)}"

@@ -29,9 +29,9 @@ from ..._node.checks import finding
 from ..._node.fleet import Fleet
 from ..._plan.resolve import role_for
 from ..._records import Facts, Finding, HostVars
-from ..._records.node import LockResult, Server
+from ..._records.node import Inspection, LockResult, Server
 from ..._records.run import NodeInfoOptions
-from ..._steps.modules import NODE_CONTAINER
+from ..._steps.modules import NODE_CONTAINER, NODE_INFO
 from ..._steps.scope import Fact, Scope
 from .. import servers
 from ..packages import moves
@@ -185,8 +185,8 @@ def _address(name: str, hostvars: HostVars) -> tuple[str, str]:
         return name, ""
 
 
-def _inspect(fleet: Fleet) -> Facts:
-    return fleet.host.call("node_info", survey=False, **node_info_options(fleet, fleet.host.name))
+def _inspect(fleet: Fleet) -> Inspection:
+    return fleet.host.call(NODE_INFO, survey=False, **node_info_options(fleet, fleet.host.name))
 
 
 def node_info_options(fleet: Fleet, name: str) -> NodeInfoOptions:

@@ -25,7 +25,7 @@ from ..._node.gates import fail_on, plan_node
 from ..._node.state import adopts
 from ..._records.change import Outcome
 from ..._steps.errors import reason
-from ..._steps.modules import NODE_LOCK
+from ..._steps.modules import NODE_LOCK, NODE_RECORD
 from ..._steps.scope import flag, text
 from ..._versions import same
 from .. import waves
@@ -122,7 +122,7 @@ def finish_stage(fleet: Fleet) -> None:
         announce(fleet, "stage", "ok", fleet.staged_detail)
     elif adopts(fleet):
         adopted = {fleet.state["latest"]: fleet.state["running"]}
-        fleet.host.call("node_record", state_dir=fleet.state_dir, adopted=adopted)
+        fleet.host.call(NODE_RECORD, state_dir=fleet.state_dir, adopted=adopted)
     if fleet.plan_node["state"] == "nothing" and fleet.earlier_upgrade and concluded_change(fleet):
         # The report counts the node, so fleet_rollback_run must find it.
         journal(fleet, "verify", "ok", fleet.phase_detail)

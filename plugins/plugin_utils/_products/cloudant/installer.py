@@ -12,6 +12,7 @@ from ..._node.fleet import Fleet
 from ..._node.packages import stage_installer
 from ..._records import Facts
 from ..._records.packages import PackageInfo
+from ..._steps.modules import CLOUDANT_INSTALL
 from .local import of_installer
 
 
@@ -27,7 +28,7 @@ def stage(fleet: Fleet, kind: str) -> None:
     stage_installer(fleet)
     fleet.staged_detail = f"{posixpath.basename(fleet.installer)}, no rollback"
     # The dry run finds a mismatched host name or an unhashed password while the old version still serves.
-    fleet.host.dry_run.call("cloudant_install", **options(fleet, kind, fleet.installer))
+    fleet.host.dry_run.call(CLOUDANT_INSTALL, **options(fleet, kind, fleet.installer))
 
 
 def options(fleet: Fleet, kind: str, path: str) -> Facts:

@@ -14,6 +14,7 @@ from ....module_utils._couchdb.node.copies import shards_of_node
 from ....module_utils._errors import FleetError, error_in, name_list
 from ....module_utils._text import plural
 from ..._records.full_backup import BackupContents, BackupProof, CopiedBackup
+from ..._steps.modules import CLOUDANT_CONFIG_INFO, CLOUDANT_COPIES_INFO
 from . import replications
 from .configuration import reachable_address, ready_probe
 from .detection import PORT, DbNode
@@ -30,7 +31,7 @@ def contents(db: CloudantDb) -> BackupContents:
     members = _members(db.node)
     server = db.node["server"] or {}
     version = db.node["running"]
-    found = db.host.call("cloudant_config_info", etc_dir=db.etc_dir, version=version, locate=True)["locations"]
+    found = db.host.call(CLOUDANT_CONFIG_INFO, etc_dir=db.etc_dir, version=version, locate=True)["locations"]
     address = {"host": reachable_address(found["bind_address"]), "port": found["port"] or PORT}
     described: BackupContents = {
         "product": "couchdb",
@@ -95,7 +96,7 @@ def prove(db: CloudantDb, copied: CopiedBackup) -> BackupProof:
 
 def _missing_shards(db: CloudantDb, copied: CopiedBackup) -> list[str]:
     """Return the shards that the server's map gives this node, and that the backup lacks."""
-    recording = db.host.call("cloudant_copies_info", sample=True, **db.local_options)["copies"]
+    recording = db.host.call(CLOUDANT_COPIES_INFO, sample=True, **db.local_options)["copies"]
     mapped = shards_of_node(recording["maps"], recording["name"], only_unreplicated=False)
-    saved = db.host.call("cloudant_copies_info", database_dir=copied["data"]["database"])["sequences"]
+    saved = db.host.call(CLOUDANT_COPIES_INFO, database_dir=copied["data"]["database"])["sequences"]
     return [shard for shard in mapped if shard not in saved and not is_newer(f"{shard}.couch", copied["began"])]

@@ -15,9 +15,17 @@ from ..._node.fleet import ProductScope
 from ..._node.product import StartNeeds
 from ..._records import Facts, Result
 from ..._records.change import Service
+from ..._records.couchdb import Baseline, ConfigInfo, OwnSettings, SecuritySync
+from ..._records.node import Inspection
 from ..._records.packages import PackageInfo
 from ..._steps.host import Host
-from ..._steps.modules import NODE_SERVICE
+from ..._steps.modules import (
+    CLOUDANT_BASELINE,
+    CLOUDANT_CONFIG,
+    CLOUDANT_CONFIG_INFO,
+    CLOUDANT_SECURITY_SYNC,
+    NODE_SERVICE,
+)
 from ..._steps.scope import Fact, Setting, flag, text
 from .balancers import without_login
 from .configuration import base_url, listens_at, needs_of, setting
@@ -63,7 +71,7 @@ class CloudantDb(ProductScope):
     cluster_hosts = Fact[list[str]]([])  # this node first
     unnamed_hosts = Fact[list[str]]([])  # those whose Erlang name must be read from vm.args
     configured_name = Fact("")  # this node's, if it was read
-    installation = Fact[Result]({})  # the result of node_info
+    installation = Fact[Inspection]({})
     node = Fact(cast(DbNode, {}))
     candidate = Fact[PackageInfo]({})  # the new package, from the controller or the node's repositories
     unverified = Fact(False)  # the change failed its comparison, and keeps its baseline
@@ -78,7 +86,7 @@ class CloudantDb(ProductScope):
     swap_begun = Fact(False)  # the backup shows that the upgrade's package swap has started
     maintenance = Fact[Result]({})  # the open entry that this run has recorded
     disputed = Fact[list[str]]([])  # databases whose replicas disagreed on _security before the node left
-    baseline = Fact[Result]({})  # the latest result of cloudant_baseline
+    baseline = Fact[Baseline]({})  # the latest
     preserved = Fact[list[str]]([])  # the files that the package must not change
     debconf_mode = Fact("")  # the value to restore
     admitted = Fact(False)  # it serves before its first full comparison
@@ -91,14 +99,14 @@ class CloudantDb(ProductScope):
     sync_goals = Fact[Result]({})  # the update sequences that this round of polls waits for
     round_start = Fact(0.0)  # the seconds from polling_since to its first poll
     round_seconds = Fact[float | None](None)  # the duration of the previous round
-    missed_security = Fact[Result]({})  # the result of cloudant_security_sync in maintenance mode
+    missed_security = Fact[SecuritySync]({})  # in maintenance mode
     is_undo_prepared = Fact(False)  # the rollback has checked the disk formats, and located its package
     restored = Fact(False)  # the rollback has the old version running
     rollback_error = Fact("")
     rolled_forward = Fact(False)  # the rollback failed, and its swap went back to the new version
     stranded = Fact("")  # the Erlang name of a node without SSH access that may be in maintenance mode
 
-    config: Facts
+    config: ConfigInfo
     """The result of read_config. It holds secrets, so it is no fact and ends with the step."""
     prediction: Facts = MappingProxyType({})
     """The result of node_service in preflight, if the node responds. It ends with the step."""
@@ -206,10 +214,10 @@ class CloudantDb(ProductScope):
         self.versions = list(cluster.get("versions", ()))
         return cluster
 
-    def compare_security(self) -> Result:
+    def compare_security(self) -> SecuritySync:
         """Compare the replicas' _security objects once, without changing any."""
         options = {"nodes": self.node["nodes"], "wait": 0, **self.api_options}
-        return self.api_client.dry_run.call("cloudant_security_sync", **options)
+        return self.api_client.dry_run.call(CLOUDANT_SECURITY_SYNC, **options)
 
     def query_balancer(self, balancer: Facts) -> Result:
         """Return a load balancer's statistics or the error, with the URL in item."""
@@ -234,9 +242,7 @@ class CloudantDb(ProductScope):
         checks are further options of cloudant_config_info. The step's task needs no_log: at -vvv, SSH shows a module's
         output.
         """
-        self.config = self.host.call(
-            "cloudant_config_info", etc_dir=self.etc_dir, version=self.node["running"], **checks
-        )
+        self.config = self.host.call(CLOUDANT_CONFIG_INFO, etc_dir=self.etc_dir, version=self.node["running"], **checks)
         files = self.config["files"]
         host_path = self.fleet.layout.host_path
         self.local_address = listens_at(files)
@@ -248,10 +254,10 @@ class CloudantDb(ProductScope):
         # The last ini file, in local.d, gets the uuid and the secret.
         self.kept_paths = {"write": [*data_dirs, f"{self.etc_dir}/local.d"]}
 
-    def configure(self, state: str, version: str, **options: Any) -> Result:
+    def configure(self, state: str, version: str, **options: Any) -> OwnSettings:
         """Add or remove the settings that CouchDB needs during a change."""
         directories = {"etc_dir": self.etc_dir, "state_dir": self.fleet.state_dir}
-        return self.host.call("cloudant_config", state=state, version=version, **directories, **options)
+        return self.host.call(CLOUDANT_CONFIG, state=state, version=version, **directories, **options)
 
     @property
     def survey_options(self) -> Result | None:
@@ -286,12 +292,12 @@ class CloudantDb(ProductScope):
 
     def observe_data(self, state: str) -> None:
         """Record or compare the views and the unreplicated shards. The result becomes the fact baseline."""
-        self.baseline = self.host.call("cloudant_baseline", state=state, **self.baseline_options)
+        self.baseline = self.host.call(CLOUDANT_BASELINE, state=state, **self.baseline_options)
 
     def record_data_later(self) -> None:
         """Record them together with the step's next call."""
 
-        def keep(baseline: Result) -> None:
+        def keep(baseline: Baseline) -> None:
             self.baseline = baseline
 
-        self.host.call_later("cloudant_baseline", keep, state="recorded", **self.baseline_options)
+        self.host.call_later(CLOUDANT_BASELINE, keep, state="recorded", **self.baseline_options)

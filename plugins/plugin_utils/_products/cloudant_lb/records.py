@@ -9,6 +9,7 @@ from __future__ import annotations
 from ....module_utils._text import plural
 from ..._node.changes import total_downtime
 from ..._records import Facts, Result
+from ..._records.balancer import HttpWatch
 from ..._records.change import Swap, Verification
 from .peers import server_differences
 
@@ -27,10 +28,8 @@ def mark(own: Facts, alone: bool, change: Facts) -> Result:
     return record
 
 
-def watched(swap: Swap, watch: Facts) -> Swap:
+def watched(swap: Swap, watch: HttpWatch) -> Swap:
     """Return the swap with a note on the downtime of the virtual address, given a result of http_watch."""
-    if watch.get("skipped"):
-        return swap.copy()
     if "requests" not in watch:
         return noted(swap, f"The virtual address was not measured: {watch.get('msg')}")
     return noted(swap, watch_summary(watch))
@@ -41,7 +40,7 @@ def noted(swap: Swap, note: str) -> Swap:
     return {**swap, "notes": [*swap["notes"], note]}
 
 
-def watch_summary(watch: Facts) -> str:
+def watch_summary(watch: HttpWatch) -> str:
     """Describe a result of http_watch."""
     outages = watch["outages"]
     text = f"The virtual address was polled {watch['requests']} times during the change; "

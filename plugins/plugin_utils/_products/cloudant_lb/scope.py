@@ -9,8 +9,9 @@ from __future__ import annotations
 from typing import cast
 
 from ..._node.fleet import ProductScope
-from ..._records import Facts, Result
+from ..._records import Facts
 from ..._records.packages import PackageInfo
+from ..._steps.modules import Module, R
 from ..._steps.scope import Fact, Setting, text
 from .detection import LbNode, configuration
 from .peers import BalancerState
@@ -60,6 +61,6 @@ class Balancer(ProductScope):
     def config_files(self) -> list[str]:
         return configuration(self.node, self.config)
 
-    def request(self, module: str, url: str, **options: object) -> Result:
-        """Run an HTTP module on the controller, and return its result, also if it failed."""
+    def request(self, module: Module[R], url: str, **options: object) -> R:
+        """Run an HTTP operation on the controller, and return its result, also if it failed."""
         return self.host.via("localhost").attempt(module, url=url, ca_path=self.ca_path or None, **options)

@@ -13,6 +13,7 @@ from ....module_utils._influxdb.conversion.conversion import RECORD
 from ..._node.changes import read_note
 from ..._node.checks import finding
 from ..._records import Finding
+from ..._steps.modules import INFLUXDB_SNAPSHOT_INFO
 from .footprint import restores_snapshot
 from .scope import InfluxServer
 
@@ -31,5 +32,5 @@ def check_kept_data(db: InfluxServer) -> list[Finding]:
 def _has_kept_data(db: InfluxServer, backup_dir: str) -> bool:
     if conversion := read_note(db.host.slurp(f"{backup_dir}/{RECORD}")):
         return not conversion.get("discarded")
-    snapshot = db.host.call("influxdb_snapshot_info", backup_dir=backup_dir, **db.directories, check_restore=True)
+    snapshot = db.host.call(INFLUXDB_SNAPSHOT_INFO, backup_dir=backup_dir, **db.directories, check_restore=True)
     return snapshot["is_due"] or not snapshot["taken"]

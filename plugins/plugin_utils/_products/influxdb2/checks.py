@@ -21,6 +21,7 @@ from ....module_utils._evidence import not_checked, unknown
 from ....module_utils._version_rules.influxdb import TASKS_NEED_ORG, V2
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding, Severity
+from ..._records.influxdb import ChangeInfo
 from ..._versions import release
 from ..influxdb.checks import ApiFailure
 from .node import Node2
@@ -219,7 +220,7 @@ def snapshot_required(why: str, remedy: str) -> Finding:
     return finding("snapshot-required", "error", f"InfluxDB 2 is verified against a snapshot, but {why}", remedy)
 
 
-def loss_findings(losses: Facts, source: str) -> list[Finding]:
+def loss_findings(losses: ChangeInfo, source: str) -> list[Finding]:
     """Return the findings for what a rollback to the version source loses. losses is from influxdb2_change_info."""
     returns_to_1x = not V2.applies_to(release(source))
     findings = []

@@ -32,6 +32,7 @@ from ....module_utils._text import byte_size
 from ....module_utils._version_rules.influxdb import LOGIN_CHECKS_LENGTH
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding
+from ..._records.influxdb import ChangeInfo
 from ..._records.node import Usage
 from ..._versions import release
 from .checks import CONFIG_PATH, NAMES_SHOWN
@@ -163,7 +164,7 @@ def replaced_findings(present: str, generated: str) -> list[Finding]:
     return [finding("config-replaced", "blocker", message, remedy, subjects=[CONFIG_PATH])]
 
 
-def place_findings(change_info: Facts, paths: Facts) -> Iterator[Finding]:
+def place_findings(change_info: ChangeInfo, paths: Facts) -> Iterator[Finding]:
     """Yield a finding if the directory of 2.x is unusable, too small, or out of the reach of hard links."""
     disk = change_info["disk"]
     engine = paths["engine-path"]
@@ -195,7 +196,7 @@ def _continuous_queries(observation: Facts) -> list[str]:
     return [job for job in observation["jobs"] if job.startswith("continuous query")]
 
 
-def service_findings(change_info: Facts) -> list[Finding]:
+def service_findings(change_info: ChangeInfo) -> list[Finding]:
     """Return a finding for each kind of client and work that 2.x does not serve."""
     observation = change_info["observation"]
     findings = []
@@ -211,7 +212,7 @@ def service_findings(change_info: Facts) -> list[Finding]:
     return findings
 
 
-def user_findings(change_info: Facts, admin_user: str) -> Iterator[Finding]:
+def user_findings(change_info: ChangeInfo, admin_user: str) -> Iterator[Finding]:
     """Yield a finding for each way in which users lose rights. admin_user becomes the primary user."""
     effect = "In 2.x, an administrator's login of 1.x can only read and write the converted buckets"
     remedy = "give an API token to each client that manages the server or needs a new bucket"
@@ -253,7 +254,7 @@ def _blocker(finding_id: str, message: str, remedy: str, subjects: Sequence[str]
     )
 
 
-def password_findings(change_info: Facts, target: str, admin_user: str, gets_users: bool) -> Iterator[Finding]:
+def password_findings(change_info: ChangeInfo, target: str, admin_user: str, gets_users: bool) -> Iterator[Finding]:
     """Yield a blocker for the passwords that may be too short for the target, and a note on the primary user's.
 
     gets_users: the remedy of another finding creates users.
@@ -286,7 +287,7 @@ def password_findings(change_info: Facts, target: str, admin_user: str, gets_use
         yield finding("password-twice", "info", message, remedy)
 
 
-def setting_findings(change_info: Facts) -> Iterator[Finding]:
+def setting_findings(change_info: ChangeInfo) -> Iterator[Finding]:
     """Yield the findings for every customized setting that is not carried, and for the access that follows."""
     observation = change_info["observation"]
     settings, defaults = observation["settings"], observation["defaults"]

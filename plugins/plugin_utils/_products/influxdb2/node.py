@@ -10,6 +10,7 @@ from typing import cast
 
 from ..._node.changes import swap_id, unfinished
 from ..._records import Facts
+from ..._records.influxdb import Influx2Inspection
 from ..._records.node import Change
 from ..influxdb.node import add_server_info
 from ..influxdb.records import InfluxNode
@@ -80,7 +81,7 @@ def _saved_server(changes: list[Facts], change_id: str, side: str) -> Facts | No
     return None
 
 
-def with_changes(node: InfluxNode, node_info: Facts) -> Node2:
+def with_changes(node: InfluxNode, node_info: Influx2Inspection) -> Node2:
     """Add the node's changes to 2.x, and its customized start files, from a result of influxdb2_node_info."""
     changes: dict[str, Facts] = {}
     for change in node_info["changes"]:

@@ -12,6 +12,7 @@ from ..._inputs.values import as_dict
 from ..._node.fleet import ProductScope
 from ..._node.gates import turn
 from ..._records import Facts, Result
+from ..._records.influxdb import LegacyFingerprint
 from ..._steps.scope import Fact, Setting, flag, text
 from .node import LegacyNode, is_migration, ready
 
@@ -44,7 +45,7 @@ class InfluxLegacy(ProductScope):
     address = Fact[Result]({})  # of the API, in the active configuration
     own_address = Fact[Result]({})  # the same in the server's own configuration
     ready_probe = Fact[Facts]({})  # for the engine's preflight, which lacks the role's defaults
-    baseline = Fact[Result]({})  # the cluster's fingerprint, on its first node
+    baseline = Fact[LegacyFingerprint]({})  # the cluster's fingerprint, on its first node
     procedure = Fact[Result]({})  # the conditions of the tasks in upgrade.yml and rollback.yml
     restarts = Fact(False)  # the next task restarts the server
     spaces_to_create = Fact[list[Result]]([])

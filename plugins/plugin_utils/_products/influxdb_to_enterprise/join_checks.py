@@ -33,6 +33,7 @@ from ....module_utils._text import plural
 from ..._node.checks import finding, of_restart, some
 from ..._node.installation import of_installation, of_repositories
 from ..._records import Facts, Finding
+from ..._records.influxdb import FingerprintResult
 from ..._records.packages import InstallInfo, PackageInfo, StagedPackage, UnmetRelation
 from ..._report.formatting import size
 from ..influxdb.checks import check
@@ -274,7 +275,7 @@ def rollback_findings(join: Facts, cluster: Facts) -> list[Finding]:
     return []
 
 
-def newer_write_findings(at_join: Facts, now: Facts) -> list[Finding]:
+def newer_write_findings(at_join: FingerprintResult, now: FingerprintResult) -> list[Finding]:
     """Return a blocker unless two counts show that the cluster has no points with a time after the join.
 
     The arguments are results of influxdb_fingerprint, failed or not, that count up to the join and up to now.

@@ -72,7 +72,7 @@ class RollbackPlan:
 
 
 def plan(
-    join: Facts, texts: Mapping[str, str], environment: dict[str, str], users: list[Facts] | None, username: str
+    join: Facts, texts: Mapping[str, str], environment: Mapping[str, str], users: list[Facts] | None, username: str
 ) -> RollbackPlan:
     """Plan the rollback from the files saved, joined and current.
 

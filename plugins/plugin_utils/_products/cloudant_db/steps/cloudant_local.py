@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import time
 
+from ...._steps.modules import CLOUDANT_INSTALL
 from ...cloudant import installer, local
 from ..configuration import ready_probe
 from ..scope import CloudantDb
@@ -48,7 +49,7 @@ def undo(db: CloudantDb) -> None:
 
 def _run_installer(db: CloudantDb, path: str) -> None:
     """Replace the installation, or resume an interrupted replacement."""
-    result = db.host.call("cloudant_install", **installer.options(db.fleet, "db", path), timeout=db.fleet.swap_timeout)
+    result = db.host.call(CLOUDANT_INSTALL, **installer.options(db.fleet, "db", path), timeout=db.fleet.swap_timeout)
     db.fleet.swap = {"outcome": "swapped", "downtime": result["downtime"], "notes": result["notes"]}
     # Without a login, the server may tell only the version of its CouchDB.
     probe = {**ready_probe(db.local_address, "", db.ready_timeout), "ca_path": db.ca_path or None}

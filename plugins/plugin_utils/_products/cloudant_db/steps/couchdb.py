@@ -25,9 +25,11 @@ from .....module_utils._verdict import ACCEPT_PARTIAL
 from ...._node import before_drain, packages
 from ...._node.changes import read_note
 from ...._node.checks import blocker_messages, finding, rollback_package_findings
-from ...._records import Finding, Result
+from ...._records import Facts, Finding, Result
 from ...._records.change import Swap
+from ...._records.couchdb import CopiesInfo
 from ...._records.node import Change
+from ...._steps.modules import CLOUDANT_COPIES_INFO
 from .. import compatibility, erlang_gap, formats, lockout
 from ..balancers import drain_findings, drain_gaps, health_check_findings
 from ..clients import broken_uses, client_findings
@@ -198,7 +200,7 @@ def is_unusable(db: CloudantDb) -> bool:
     """
     if db.fleet.swap["outcome"] not in RUNS_NEW_VERSION or _converts_data(db):
         return False
-    result = db.query_node()
+    result: Facts = db.query_node()
     if not result.get("failed"):
         result = _query_shards(db, sole=True)
     if not result.get("failed"):
@@ -252,10 +254,10 @@ def _swap(db: CloudantDb, swap: Callable[..., Swap]) -> None:
     swap(db.fleet, **_swap_options(db), couchdb=single, serving=not may_be_stopped)
 
 
-def _query_shards(db: CloudantDb, sole: bool = False, sample: bool = False) -> Result:
+def _query_shards(db: CloudantDb, sole: bool = False, sample: bool = False) -> CopiesInfo:
     """Return the node's own shards, or the error."""
     # The module runs on the node, because the clustered API would report the disk formats of other nodes.
-    return db.host.attempt("cloudant_copies_info", sole=sole, sample=sample, **db.local_options)
+    return db.host.attempt(CLOUDANT_COPIES_INFO, sole=sole, sample=sample, **db.local_options)
 
 
 def _swap_options(db: CloudantDb) -> Result:

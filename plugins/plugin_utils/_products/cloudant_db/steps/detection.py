@@ -19,6 +19,7 @@ from ...._node.inventory import members, possible_peers
 from ...._node.packages import describe_target
 from ...._node.state import api_answer, node_state, record_state
 from ...._records import Facts, Finding, Result
+from ...._steps.modules import NODE_INFO
 from ...cloudant.local import cut_off, erlang_names
 from .. import formats
 from ..compatibility import start_findings
@@ -43,7 +44,7 @@ def inspect_installation(db: CloudantDb) -> None:
     """Inspect the package, service and state directory, and decide whose vm.args the next task must read."""
     resolve_address(db)
     db.installation = db.host.call(
-        "node_info",
+        NODE_INFO,
         package=db.package,
         program=PROGRAM,
         service=db.service,

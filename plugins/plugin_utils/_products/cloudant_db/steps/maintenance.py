@@ -26,7 +26,7 @@ from ...._node.gates import fail_on, poll, require_no_blockers
 from ...._records import Facts, Result
 from ...._records.change import Service
 from ...._steps.errors import ModuleError, error_of, reason
-from ...._steps.modules import NODE_SERVICE
+from ...._steps.modules import NODE_HOLD, NODE_RECORD, NODE_SERVICE
 from ...._versions import same
 from ...cloudant.local import balancer_error
 from ..health import not_serving
@@ -320,7 +320,7 @@ def _return_to_maintenance(db: CloudantDb) -> None:
 def stop_server(db: CloudantDb) -> None:
     """Close the port, which clients retry. The next swap starts the server again."""
     live_process.expect_restart(db.fleet)
-    db.host.call("node_hold", state="down", service=db.service, state_dir=db.fleet.state_dir)
+    db.host.call(NODE_HOLD, state="down", service=db.service, state_dir=db.fleet.state_dir)
     db.admitted = False
     if db.fleet.safe_state:
         db.fleet.safe_state = STOPPED
@@ -388,7 +388,7 @@ def forget_outage(db: CloudantDb) -> None:
     record = _current_record(db)
     if record and not db.is_single:
         in_service = {**record, "unverified": db.unverified}
-        db.host.call_later("node_record", state_dir=db.fleet.state_dir, open={"cloudant_db": in_service})
+        db.host.call_later(NODE_RECORD, state_dir=db.fleet.state_dir, open={"cloudant_db": in_service})
 
 
 def _current_record(db: CloudantDb) -> Result:

@@ -34,6 +34,8 @@ from ...._node import outage
 from ...._node.checks import some
 from ...._node.gates import poll, require_no_blockers
 from ...._records import Facts, Result
+from ...._records.couchdb import SecuritySync
+from ...._steps.modules import CLOUDANT_COPIES_INFO, CLOUDANT_SECURITY_SYNC
 from ...cloudant.copies import compared
 from ...cloudant.local import sync_error
 from ..health import answers_clients, exposes_shards, is_isolated, of_cluster, rejoin_errors
@@ -198,7 +200,7 @@ def read_checkpoints(db: CloudantDb) -> Facts:
     if db.ssl or db.local_address["host"] != "127.0.0.1":
         host = member["host"]
     return db.host.attempt(
-        "cloudant_copies_info",
+        CLOUDANT_COPIES_INFO,
         host=host,
         port=member["port"],
         node_local_port=db.local_address.get("node_local_port"),
@@ -265,15 +267,15 @@ def require_same_security(db: CloudantDb) -> None:
         raise FleetError(difference_message(remaining))
 
 
-def sync_missed_security(db: CloudantDb) -> Result:
+def sync_missed_security(db: CloudantDb) -> SecuritySync:
     """Copy _security from the peers, except for databases whose replicas disagreed before the node left."""
     disputed_in_earlier_run = db.node["resume"].get("disputed", ())
     return _sync_security(db, wait=0, disputed=[*db.disputed, *disputed_in_earlier_run])
 
 
-def _sync_security(db: CloudantDb, wait: int, disputed: list[str] | None = None) -> Result:
+def _sync_security(db: CloudantDb, wait: int, disputed: list[str] | None = None) -> SecuritySync:
     options = {"nodes": db.node["nodes"], "wait": wait, "disputed": disputed}
-    return db.api_client.call("cloudant_security_sync", **options, **db.api_options)
+    return db.api_client.call(CLOUDANT_SECURITY_SYNC, **options, **db.api_options)
 
 
 def verify_cluster(db: CloudantDb) -> None:
@@ -287,7 +289,7 @@ def verify_cluster(db: CloudantDb) -> None:
     cluster = db.query_cluster(db.record["names"])
     require_no_blockers(fleet, of_cluster(cluster))
 
-    security: Result = {}
+    security: SecuritySync = {}
     if is_replicated:
         # Repeated in service, where waiting for clients that are changing _security costs no downtime.
         security = _sync_security(db, wait=db.maintenance_wait)

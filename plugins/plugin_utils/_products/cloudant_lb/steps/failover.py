@@ -24,8 +24,9 @@ from .....module_utils._evidence import not_checked
 from ...._node import outage
 from ...._node.gates import fail_on, poll
 from ...._records import Facts, Result
+from ...._records.balancer import HttpInfo, HttpWatch
 from ...._steps.errors import ModuleError, reason
-from ...._steps.modules import NODE_SERVICE
+from ...._steps.modules import HTTP_INFO, HTTP_WATCH, NODE_JOURNAL, NODE_SERVICE
 from .. import peers, records
 from ..detection import start_error
 from ..preflight import is_success, last_balancer
@@ -35,34 +36,35 @@ from .inspection import LIST_ADDRESSES, query_balancers, read_statistics
 CHECK_PEERS = "check keepalived on the others and run again"
 
 
-def _await_response(lb: Balancer, url: str, timeout: int, retries: int) -> Result:
+def _await_response(lb: Balancer, url: str, timeout: int, retries: int) -> HttpInfo:
     """Request a URL until it returns 2xx, and return the last response. timeout is that of one request."""
 
-    def error_of(response: Result) -> str:
+    def error_of(response: HttpInfo) -> str:
         return "" if is_success(response) else reason(response)
 
-    return poll(lb.host, lambda: lb.request("http_info", url, timeout=timeout), error_of, retries)
+    return poll(lb.host, lambda: lb.request(HTTP_INFO, url, timeout=timeout), error_of, retries)
 
 
 def start_watch(lb: Balancer) -> None:
     """Begin to measure the downtime of the virtual address. A failed measurement is reported, but fails nothing."""
-    _watch(lb, "started")
+    if lb.virtual_url:
+        _watch(lb, "started")
 
 
 def stop_watch(lb: Balancer) -> None:
     """End the measurement, and add its result to the downtime and to the swap's notes."""
+    if not lb.virtual_url:
+        return
     result = _watch(lb, "stopped")
     outage.add_watch(lb.fleet, result)
     if lb.fleet.swap:
         lb.fleet.swap = records.watched(lb.fleet.swap, result)
 
 
-def _watch(lb: Balancer, state: str) -> Result:
+def _watch(lb: Balancer, state: str) -> HttpWatch:
     run = lb.fleet.run
     path = f"{os.path.expanduser(run.settings['cache_dir'])}/watch/{run.id}-{lb.host.name}.json"
-    if not lb.virtual_url:
-        return {"skipped": True}
-    return lb.request("http_watch", lb.virtual_url, state=state, path=path)
+    return lb.request(HTTP_WATCH, lb.virtual_url, state=state, path=path)
 
 
 def mark_out_of_service(lb: Balancer) -> None:
@@ -115,7 +117,7 @@ def _note_in_journal(lb: Balancer) -> None:
     if lb.mark["keepalived"]:
         detail += ", keepalived is stopped: the same command or recover starts it again"
     event = {"phase": fleet.phase_entered, "state": "note", "detail": detail, "data": lb.mark}
-    lb.host.call("node_journal", state_dir=fleet.state_dir, run_id=fleet.run.id, **event)
+    lb.host.call(NODE_JOURNAL, state_dir=fleet.state_dir, run_id=fleet.run.id, **event)
 
 
 def stop_keepalived(lb: Balancer) -> None:
@@ -212,7 +214,7 @@ def compare_service(lb: Balancer) -> None:
     backup_id = lb.mark.get("backup_id") or fleet.plan_node["backup_id"]  # version 0.3.0 did not record it
     if not backup_id:
         fleet.findings += [not_checked(question, "the interrupted run did not record where its baseline is")]
-    elif lb.mark["keepalived"] and not is_success(lb.request("http_info", lb.virtual_url, timeout=1)):
+    elif lb.mark["keepalived"] and not is_success(lb.request(HTTP_INFO, lb.virtual_url, timeout=1)):
         fleet.findings += [not_checked(question, "no peer was serving, so it took the virtual address back at once")]
     else:
         _observe_service(lb, "compared", fleet.backup_dir_of(backup_id))

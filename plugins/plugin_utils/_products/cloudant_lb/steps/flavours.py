@@ -13,9 +13,10 @@ from .....module_utils._product_names import HAPROXY
 from ...._node import before_drain, outage, packages
 from ...._node.changes import downtime
 from ...._node.gates import require_swapped
-from ...._records import Facts, Finding, Result
+from ...._records import Facts, Finding
+from ...._records.node import Inspection
 from ...._records.packages import StagedPackage
-from ...._steps.modules import NODE_PACKAGE, NODE_SERVICE
+from ...._steps.modules import CLOUDANT_INSTALL, HAPROXY_CONFIG_INFO, NODE_INFO, NODE_PACKAGE, NODE_SERVICE
 from ...cloudant import installer
 from ...cloudant.local import one_way
 from ..detection import cloudant_version, haproxy_version
@@ -32,10 +33,10 @@ def flavour(lb: Balancer) -> HAProxy | CloudantLocal:
     return CloudantLocal(lb) if lb.flavour == "cloudant" else HAProxy(lb)
 
 
-def node_info(lb: Balancer, **options: object) -> Result:
+def node_info(lb: Balancer, **options: object) -> Inspection:
     """Inspect the balancer's package, service and state directory."""
     names = {"package": lb.package, "program": posixpath.basename(lb.program), "service": lb.service}
-    return lb.host.call("node_info", **names, product=HAPROXY, state_dir=lb.fleet.state_dir, **options)
+    return lb.host.call(NODE_INFO, **names, product=HAPROXY, state_dir=lb.fleet.state_dir, **options)
 
 
 class Flavour:
@@ -50,7 +51,7 @@ class HAProxy(Flavour):
 
     product = "haproxy"
 
-    def version(self, info: Facts) -> str:
+    def version(self, info: Inspection) -> str:
         """Return the version of the running binary, or "" if that is unknown. info is from node_info."""
         pid = info["node"]["service"]["pid"]
         if not pid:
@@ -86,7 +87,7 @@ class HAProxy(Flavour):
         options = {"service": lb.service, "config": lb.config, "pid": lb.node["service"]["pid"] or None}
         try:
             self.host.call(NODE_PACKAGE, **package, unpack=unpacked)
-            result = self.host.call("haproxy_config_info", **options, program=unpacked + lb.program)
+            result = self.host.call(HAPROXY_CONFIG_INFO, **options, program=unpacked + lb.program)
         finally:
             self.host.remove(unpacked)
         if not result["valid"]:
@@ -142,7 +143,7 @@ class CloudantLocal(Flavour):
 
     product = "cloudant"
 
-    def version(self, info: Facts) -> str:
+    def version(self, info: Inspection) -> str:
         """Return the installed version, or "" if that is unknown. info is from node_info."""
         return cloudant_version(info["files"][VERSION_FILE])
 
@@ -162,7 +163,7 @@ class CloudantLocal(Flavour):
         """Replace the installation, or resume an interrupted replacement."""
         fleet = self.fleet
         options = installer.options(fleet, "lb", fleet.installer)
-        result = self.host.attempt("cloudant_install", **options, timeout=fleet.swap_timeout)
+        result = self.host.attempt(CLOUDANT_INSTALL, **options, timeout=fleet.swap_timeout)
         has_failed = "version" not in result
         # Unless the module says otherwise, the balancer counts as having been stopped.
         if result.get("stopped", True):

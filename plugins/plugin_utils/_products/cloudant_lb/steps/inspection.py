@@ -14,6 +14,8 @@ from ...._node.packages import describe_target
 from ...._node.readiness import PROBE_SECONDS
 from ...._node.state import node_state, record_state
 from ...._records import Facts, Result
+from ...._records.balancer import HttpInfo
+from ...._steps.modules import HAPROXY_CONFIG_INFO, HTTP_INFO
 from ...cloudant_db.balancers import without_login
 from .. import detection, peers
 from ..preflight import CANDIDATE, resuming_balancers, upgrade_findings
@@ -38,7 +40,7 @@ def detect(lb: Balancer) -> None:
     live_process.watch(fleet, info["node"])
     running = flavour(lb).version(info)
     pid = info["node"]["service"]["pid"] or None
-    validation = lb.host.call("haproxy_config_info", service=lb.service, program=lb.program, config=lb.config, pid=pid)
+    validation = lb.host.call(HAPROXY_CONFIG_INFO, service=lb.service, program=lb.program, config=lb.config, pid=pid)
     node = detection.detected(info["node"], keepalived=info["others"][0], mark={}, running=running, valid=validation)
     lb.node = node
 
@@ -86,7 +88,9 @@ def query_balancers(lb: Balancer) -> None:
 def read_statistics(lb: Balancer, url: str, user: str, password: str, backend: str) -> Result:
     """Return the result of haproxy_info, also if it failed."""
     options = {"username": user or None, "password": password or None, "backend": backend or None}
-    return lb.request("haproxy_info", without_login(url), **options)
+    return lb.host.via("localhost").attempt(
+        "haproxy_info", url=without_login(url), ca_path=lb.ca_path or None, **options
+    )
 
 
 def _peer_statistics(lb: Balancer, peer: Facts) -> Result:
@@ -133,8 +137,8 @@ def _check_upgrade(lb: Balancer) -> None:
         flavour(lb).check_package()
 
 
-def _response(lb: Balancer, url: str) -> Result:
+def _response(lb: Balancer, url: str) -> HttpInfo:
     """Return the result of http_info, or {} if the URL is not set."""
     if not url:
         return {}
-    return lb.request("http_info", url)
+    return lb.request(HTTP_INFO, url)

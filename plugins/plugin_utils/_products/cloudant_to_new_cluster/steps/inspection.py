@@ -15,6 +15,7 @@ from ...._node import live_process
 from ...._node.changes import read_note
 from ...._node.inventory import name_for
 from ...._records import Facts, Result
+from ...._steps.modules import NODE_INFO
 from .. import disk, findings, hosts, state
 from ..batch import plan_batch, summary, target_since
 from ..scope import Migration
@@ -28,7 +29,7 @@ def detect(db: Migration) -> None:
     db.reset()
     db.groups = {side: name_for(group, db.variables) for side, group in hosts.GROUPS.items()}
     info = db.host.call(
-        "node_info",
+        NODE_INFO,
         package="couchdb",
         program="beam.smp",
         service="couchdb",

@@ -10,7 +10,8 @@ from typing import Any
 
 from .....module_utils._errors import FleetError, error_in
 from .....module_utils._verdict import ACCEPT_PARTIAL
-from ...._records import Result
+from ...._records.influxdb import CatchUp
+from ...._steps.modules import INFLUXDB_CATCH_UP
 from ..scope import InfluxDB
 
 
@@ -32,7 +33,7 @@ def make_up_queries(db: InfluxDB) -> None:
         catch_up(db)
 
 
-def catch_up(db: InfluxDB, **options: Any) -> Result:
+def catch_up(db: InfluxDB, **options: Any) -> CatchUp:
     """Run influxdb_catch_up, and add its result to that of an earlier change in this run.
 
     Its failure does not fail the node. Return its result, or {} if the node is about to be rolled back.
@@ -42,7 +43,7 @@ def catch_up(db: InfluxDB, **options: Any) -> Result:
     if would_roll_back and fleet.swap and _service_differs(db):
         return {}  # the rollback backfills both stops
     result = db.host.attempt(
-        "influxdb_catch_up",
+        INFLUXDB_CATCH_UP,
         **db.local_options,
         state_dir=fleet.state_dir,
         data_dir=db.directories["data_dir"],

@@ -24,6 +24,8 @@ from ...._node.gates import require_complete
 from ...._node.query_record import query_record
 from ...._records import Facts, Finding, Result
 from ...._records.change import Verification
+from ...._records.influxdb import FingerprintResult, SnapshotInfo
+from ...._steps.modules import INFLUXDB_FINGERPRINT, INFLUXDB_SNAPSHOT_INFO
 from ..footprint import may_have_continuous_queries
 from ..node import has_raft
 from ..scope import InfluxDB, InfluxServer
@@ -141,18 +143,18 @@ def query_deferred(db: InfluxServer, were_tried: bool = False) -> list[Finding]:
     return [problem for problem in problem_findings(check) if problem not in fleet.findings]
 
 
-def inspect_snapshots(db: InfluxServer, backup_dir: str, check_restore: bool = False) -> Result:
+def inspect_snapshots(db: InfluxServer, backup_dir: str, check_restore: bool = False) -> SnapshotInfo:
     """Return the snapshots of a change, and continue with the verification method that it began with."""
-    info = db.host.call("influxdb_snapshot_info", backup_dir=backup_dir, **db.directories, check_restore=check_restore)
+    info = db.host.call(INFLUXDB_SNAPSHOT_INFO, backup_dir=backup_dir, **db.directories, check_restore=check_restore)
     db.uses_snapshot = info["in_use"]
     return info
 
 
-def _fingerprint(db: InfluxServer, baseline: Facts | None = None) -> Result:
+def _fingerprint(db: InfluxServer, baseline: Facts | None = None) -> FingerprintResult:
     """Take a new fingerprint, or compare with baseline. Beside a snapshot, a new one needs only the metadata."""
     level = "metadata" if db.uses_snapshot and not baseline else db.fleet.verify_level
     return db.api_client.call(
-        "influxdb_fingerprint", **db.api_options, level=level, values=True, row_budget=db.row_budget, baseline=baseline
+        INFLUXDB_FINGERPRINT, **db.api_options, level=level, values=True, row_budget=db.row_budget, baseline=baseline
     )
 
 

@@ -12,6 +12,7 @@ from ...._node import live_process
 from ...._node.packages import describe_target
 from ...._node.state import api_answer, node_state, record_state
 from ...._records import Facts, Result
+from ...._steps.modules import INFLUXDB_NODE_INFO
 from ..node import OSS_PATHS, add_server_info, config_path, configured, served_from
 from ..records import InfluxNode
 from ..rollback import rollback_state, unverified_change
@@ -28,7 +29,7 @@ def detect(db: InfluxDB) -> None:
     fleet = db.fleet
     db.reset()
     info = db.host.call(
-        "influxdb_node_info",
+        INFLUXDB_NODE_INFO,
         package=db.package,
         program=posixpath.basename(db.program),
         service=db.service,
@@ -65,7 +66,7 @@ def detect(db: InfluxDB) -> None:
         predict_restart(db)
 
 
-def _with_settings(db: InfluxDB, info: Result) -> InfluxNode:
+def _with_settings(db: InfluxDB, info: Facts) -> InfluxNode:
     """Return the node of a result of influxdb_node_info, with the settings from the file that its service reads."""
     host_path = db.fleet.layout.host_path
     path = host_path(db.config_path or config_path(info["node"]))

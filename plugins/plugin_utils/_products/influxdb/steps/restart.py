@@ -9,6 +9,7 @@ from __future__ import annotations
 from .....module_utils._errors import error_in
 from .....module_utils._evidence import Remark
 from .....module_utils._host.restart import edited
+from ...._steps.modules import INFLUXDB_RESTART_INFO
 from ..checks import check
 from ..node import has_raft
 from ..preflight import restart_findings
@@ -45,7 +46,7 @@ def _differing_settings(db: InfluxServer, product: str) -> Remark:
     service = db.node["service"]
     main_process = next(process for process in db.node["processes"] if process["pid"] == service["pid"])
     result = db.host.attempt(
-        "influxdb_restart_info",
+        INFLUXDB_RESTART_INFO,
         product=product,
         service=service["name"],
         program=main_process["exe"],

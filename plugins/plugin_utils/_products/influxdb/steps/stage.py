@@ -11,7 +11,7 @@ import posixpath
 from .....module_utils._errors import FleetError
 from ...._node import packages
 from ...._node.checks import blocker_messages
-from ...._steps.modules import NODE_PACKAGE
+from ...._steps.modules import INFLUXDB_CONVERT_SHARDS, NODE_PACKAGE
 from .. import arguments
 from ..scope import InfluxDB
 from . import data
@@ -75,7 +75,7 @@ def stage_converter(db: InfluxDB) -> None:
     finally:
         db.host.remove(unpack_dir)
     db.host.call(
-        "influxdb_convert_shards",
+        INFLUXDB_CONVERT_SHARDS,
         state="rehearsed",
         program=db.staged_converter,
         **db.directories,

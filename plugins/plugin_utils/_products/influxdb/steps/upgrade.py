@@ -18,6 +18,7 @@ from .....module_utils._verdict import objection
 from ...._node import outage, packages
 from ...._node.gates import fail_on
 from ...._records import Facts
+from ...._records.change import SnapshotPlan
 from .. import arguments
 from ..indexes import storage
 from ..node import has_raft, version_mismatch
@@ -72,6 +73,7 @@ def record_baseline(db: InfluxDB) -> None:
     """Record the service and the data for the verification, and report the backup."""
     fleet = db.fleet
     influxd_backup = db.variables["__influxdb_backup"]  # the result of a task of backup.yml, which may be skipped
+    snapshot: SnapshotPlan | None
     if db.node["resume"]:
         snapshot = data.inspect_snapshots(db, fleet.backup_dir)["next"]
     else:

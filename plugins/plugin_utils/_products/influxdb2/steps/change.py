@@ -23,6 +23,7 @@ from ...._node import outage, packages
 from ...._node.gates import fail_on, require_swapped
 from ...._records import Facts
 from ...._records.change import ServiceChange
+from ...._steps.modules import INFLUXDB2_CHANGE_INFO, NODE_NOTE
 from ...influxdb import arguments
 from ...influxdb.node import version_mismatch
 from ...influxdb.steps.catch_up import catch_up
@@ -55,7 +56,7 @@ def back_up(db: InfluxDB2) -> None:
         paths.append(old["settings"]["meta_dir"])
     fleet.back_up_files_later(paths, fleet.run.id if is_fresh else None)
     if is_fresh:
-        db.host.call_later("node_note", path=f"{fleet.backup_dir}/servers.json", content=json.dumps(db.servers))
+        db.host.call_later(NODE_NOTE, path=f"{fleet.backup_dir}/servers.json", content=json.dumps(db.servers))
         observe_service_later(db, "recorded", fleet.backup_dir)
         checked = {f"{fleet.backup_dir}/checked.json": db.data_check["baseline"]}
         # fingerprint.json marks the change as unverified.
@@ -172,7 +173,7 @@ def _read_back_conversion(db: InfluxDB2, backup_dir: str) -> None:
     """Fail unless the API of 2.x shows the policies and logins of 1.x."""
     connection = {name: db.local_options[name] for name in ("url", "certificate", "timeout")}
     result = db.host.call(
-        "influxdb2_change_info", **db.directories, backup_dir=backup_dir, token=db.token or None, read_back=connection
+        INFLUXDB2_CHANGE_INFO, **db.directories, backup_dir=backup_dir, token=db.token or None, read_back=connection
     )
     if differences := result["differences"]:
         raise FleetError(

@@ -10,6 +10,7 @@ from ...._node import live_process
 from ...._node.changes import unfinished
 from ...._node.packages import describe_target
 from ...._node.state import api_answer, node_state, record_state
+from ...._steps.modules import INFLUXDB2_NODE_INFO
 from ...influxdb.node import OSS_PATHS
 from ...influxdb.rollback import rollback_state, unverified_change
 from ...influxdb.steps import detection as v1
@@ -26,7 +27,7 @@ def detect(db: InfluxDB2) -> None:
     fleet = db.fleet
     require_valid_bounds(db)
     info = db.host.call(
-        "influxdb2_node_info",
+        INFLUXDB2_NODE_INFO,
         previous_package=db.package,
         program=db.program,
         service=db.service,

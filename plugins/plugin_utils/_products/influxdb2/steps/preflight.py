@@ -23,7 +23,9 @@ from ...._node.installation import of_repositories
 from ...._plan.path import Path
 from ...._plan.resolve import resolve
 from ...._plan.unknowns import can_inspect
-from ...._records import Facts, Finding
+from ...._records import Finding
+from ...._records.influxdb import ChangeInfo
+from ...._steps.modules import INFLUXDB2_CHANGE_INFO
 from ...._toml import mask, slurp_text
 from ...influxdb.checks import check
 from ...influxdb.preflight import resumable, rollback_source
@@ -93,7 +95,7 @@ def _check_upgrade(db: InfluxDB2) -> None:
     old = {"package": node["package"]["name"], "config_path": node["config_path"], "settings": node["settings"]}
     db.servers = {"old": old, "new": {**old, "package": PACKAGE}, "announced": [TOKEN_HASHING]}
     _check_node(db)
-    change_info: Facts = {}
+    change_info: ChangeInfo = {}
     if db.converts:
         change_info = _check_conversion(db)
     packages.check_installation(
@@ -141,7 +143,7 @@ def _check_node(db: InfluxDB2) -> None:
         fleet.findings += replications.queue_findings(node["server"], node["version"], fleet.target_version)
 
 
-def _check_access(db: InfluxDB2, change_info: Facts) -> None:
+def _check_access(db: InfluxDB2, change_info: ChangeInfo) -> None:
     """Add the configured ways into 1.x that 2.x lacks. A warning is left out if a finding already names its clients."""
     fleet = db.fleet
     findings = conversion.access_findings(change_info["observation"], fleet.usage)
@@ -150,7 +152,7 @@ def _check_access(db: InfluxDB2, change_info: Facts) -> None:
     ]
 
 
-def _check_passwords(db: InfluxDB2, change_info: Facts) -> None:
+def _check_passwords(db: InfluxDB2, change_info: ChangeInfo) -> None:
     """Add the findings for the passwords of the present users, and of those that the operator is told to create."""
     fleet = db.fleet
     # The remedy of anonymous-clients creates users. Whoever accepts only that finding has chosen tokens instead.
@@ -160,7 +162,7 @@ def _check_passwords(db: InfluxDB2, change_info: Facts) -> None:
     fleet.findings += conversion.password_findings(change_info, fleet.target_version, db.admin_user, gets_users)
 
 
-def _check_conversion(db: InfluxDB2) -> Facts:
+def _check_conversion(db: InfluxDB2) -> ChangeInfo:
     """Plan the conversion, and add what it would lose. Return the result of plan_conversion()."""
     fleet = db.fleet
     make_error(db, "rollback-none")
@@ -196,7 +198,7 @@ def _check_replaced_config(db: InfluxDB2) -> None:
     db.fleet.config = config_summary(merged)
 
 
-def plan_conversion(db: InfluxDB2) -> Facts:
+def plan_conversion(db: InfluxDB2) -> ChangeInfo:
     """Decide the paths and files of 2.x, and add their findings.
 
     Return the result of influxdb2_change_info, or {} if 1.x is down.
@@ -208,7 +210,7 @@ def plan_conversion(db: InfluxDB2) -> Facts:
         return {}
     paths = conversion.v2_paths(node["settings"]["data_dir"], db.v2_dir)
     change_info = db.host.call(
-        "influxdb2_change_info",
+        INFLUXDB2_CHANGE_INFO,
         bolt_path=paths["bolt-path"],
         sqlite_path=paths["sqlite-path"],
         data_dir=posixpath.join(paths["engine-path"], "data"),

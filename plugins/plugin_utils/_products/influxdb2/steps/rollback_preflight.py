@@ -23,8 +23,9 @@ from ...._node.checks import finding, of_restart
 from ...._plan.unknowns import can_inspect
 from ...._records import Facts, Finding
 from ...._records.change import Service
+from ...._records.influxdb import ChangeInfo
 from ...._records.node import Change
-from ...._steps.modules import NODE_SERVICE
+from ...._steps.modules import INFLUXDB2_CHANGE_INFO, NODE_SERVICE
 from ...._toml import slurp_text
 from ...influxdb.checks import check
 from ...influxdb.settings import settings as v1_settings
@@ -68,11 +69,11 @@ def check_rollback(db: InfluxDB2) -> None:
         _check_restore(db, change)
 
 
-def _check_losses(db: InfluxDB2, change: Change) -> Facts:
+def _check_losses(db: InfluxDB2, change: Change) -> ChangeInfo:
     """Add the findings for the metadata that the rollback loses. Return the result of influxdb2_change_info."""
     # The module may fail: damaged metadata can be the reason for the rollback.
     losses = db.host.attempt(
-        "influxdb2_change_info",
+        INFLUXDB2_CHANGE_INFO,
         **db.directories,
         backup_dir=db.fleet.backup_dir_of(change["id"]),
         restore=db.restores,

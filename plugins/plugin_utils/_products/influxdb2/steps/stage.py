@@ -11,6 +11,7 @@ import posixpath
 from .....module_utils._errors import FleetError
 from ...._node import packages
 from ...._node.gates import require_no_blockers
+from ...._steps.modules import NODE_NOTE
 from ...influxdb.preflight import rehearsed
 from ...influxdb.steps import data
 from ...influxdb.steps.service import announce_changes
@@ -26,7 +27,7 @@ def staged_path(db: InfluxDB2, dest: str) -> str:
 
 
 def _write(db: InfluxDB2, path: str, content: str) -> None:
-    db.host.call("node_note", path=path, content=content)
+    db.host.call(NODE_NOTE, path=path, content=content)
 
 
 def stage_packages(db: InfluxDB2) -> None:

@@ -12,6 +12,7 @@ from .....module_utils._product_names import INFLUXDB
 from ...._node import live_process
 from ...._node.packages import describe_target
 from ...._node.state import node_state, record_state
+from ...._steps.modules import NODE_INFO
 from ...influxdb.records import EnterpriseNode
 from ...influxdb.steps.restart import compare_edited_config
 from ..instances import kind_of
@@ -42,7 +43,7 @@ def inspect_node(db: ClusterNode) -> None:
     fleet = db.fleet
     db.reset()
     result = db.host.call(
-        "node_info",
+        NODE_INFO,
         **_installation_names(db, META),
         others=[_installation_names(db, DATA)],
         product=INFLUXDB,

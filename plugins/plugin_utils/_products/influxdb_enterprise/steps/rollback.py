@@ -17,6 +17,7 @@ from .....module_utils._errors import FleetError
 from ...._node import outage, packages
 from ...._node.gates import require_together
 from ...._steps.errors import reason
+from ...._steps.modules import NODE_HOLD
 from ...influxdb.steps import data
 from ..node import unknown_shards
 from ..scope import ClusterNode
@@ -55,7 +56,7 @@ def stop(db: ClusterNode) -> None:
     service = db.node["service"]
     require_together(fleet, "package manager idle")
     outage.begin(fleet, is_exact=service.get("active", True), ends_with_swap=True)
-    db.host.call("node_hold", state="stopped", service=service["name"], state_dir=fleet.state_dir, binary=fleet.binary)
+    db.host.call(NODE_HOLD, state="stopped", service=service["name"], state_dir=fleet.state_dir, binary=fleet.binary)
     fleet.steps += ["stopped"]
 
 
@@ -65,7 +66,7 @@ def require_all_stopped(db: ClusterNode) -> None:
 
 def restart_new_version(db: ClusterNode) -> None:
     """Start the node again because not all nodes have stopped, and repeat that failure."""
-    db.host.call("node_hold", state="released", state_dir=db.fleet.state_dir)
+    db.host.call(NODE_HOLD, state="released", state_dir=db.fleet.state_dir)
     db.host.call("ansible.builtin.service", name=db.node["service"]["name"], state="started")
     outage.end(db.fleet)
     failure = reason(db.variables["ansible_failed_result"])

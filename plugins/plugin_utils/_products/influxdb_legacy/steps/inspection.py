@@ -19,6 +19,7 @@ from ...._node.readiness import PROBE_SECONDS
 from ...._node.state import api_answer, node_state, record_state
 from ...._records import Result
 from ...._records.node import Change
+from ...._steps.modules import INFLUXDB_LEGACY_FINGERPRINT
 from .. import preflight as checks
 from ..node import MIGRATES, PATHS, backup_paths, cluster_of, configured, ready, rollback_state, summary
 from ..rollback import resume_findings, rollback_findings
@@ -165,7 +166,7 @@ def _check_rollback(db: InfluxLegacy, change: Change) -> None:
             evidence["copy_bytes"] = int(kibibytes) * checks.DF_BLOCK_BYTES
     if node["server"] and evidence["first"]:
         evidence["since"] = host.attempt(
-            "influxdb_legacy_fingerprint",
+            INFLUXDB_LEGACY_FINGERPRINT,
             **db.connection,
             since=evidence["before"].get("until"),
             row_budget=db.fingerprint_row_budget,

@@ -13,6 +13,7 @@ from __future__ import annotations
 from .....module_utils._errors import FleetError
 from ...._node import outage, packages
 from ...._node.gates import require_together
+from ...._steps.modules import NODE_HOLD
 from ...._versions import same
 from ..scope import InfluxLegacy
 from . import server
@@ -57,7 +58,7 @@ def restore(db: InfluxLegacy) -> None:
     has_swap_begun = db.host.stat(f"{fleet.backup_dir}/swap/before.json")["stat"]["exists"]
     db.restarts = not has_swap_begun
     if not has_swap_begun:  # the node was only stopped, or restarted with the temporary configuration
-        db.host.call("node_hold", state="released", state_dir=fleet.state_dir)
+        db.host.call(NODE_HOLD, state="released", state_dir=fleet.state_dir)
         if db.is_closed:
             server.restore_config(db)
         return

@@ -13,17 +13,19 @@ from .....module_utils._errors import FleetError
 from .....module_utils._product_names import INFLUXDB
 from ...._node.gates import fail_on, poll
 from ...._records import Result
+from ...._records.influxdb import LegacyFingerprintResult
+from ...._records.node import Inspection
 from ...._steps.errors import ModuleError
-from ...._steps.modules import NODE_SERVICE
+from ...._steps.modules import INFLUXDB_LEGACY_FINGERPRINT, NODE_HOLD, NODE_INFO, NODE_SERVICE
 from ..node import add_server_info, address, ready
 from ..scope import InfluxLegacy
 
 ROOT_UID = 0
 
 
-def node_info(db: InfluxLegacy, **options: Any) -> Result:
+def node_info(db: InfluxLegacy, **options: Any) -> Inspection:
     return db.host.call(
-        "node_info",
+        NODE_INFO,
         package=db.package,
         program=posixpath.basename(db.program),
         service=db.service,
@@ -87,11 +89,11 @@ def require_version(db: InfluxLegacy, version: str) -> None:
         raise FleetError(f"The server reports version {info['version']}", version)
 
 
-def fingerprint(db: InfluxLegacy, **options: Any) -> Result:
+def fingerprint(db: InfluxLegacy, **options: Any) -> LegacyFingerprintResult:
     """Take a fingerprint of the cluster's data. With the option baseline, the result also compares the two."""
     level = "metadata" if db.fleet.verify_level == "metadata" else "points"
     return db.host.call(
-        "influxdb_legacy_fingerprint",
+        INFLUXDB_LEGACY_FINGERPRINT,
         **db.connection,
         level=level,
         values=True,
@@ -149,7 +151,7 @@ def restore_config(db: InfluxLegacy) -> None:
 
 def hold_stopped(db: InfluxLegacy) -> None:
     """Stop the service, and keep it stopped until the swap."""
-    db.host.call("node_hold", state="stopped", service=db.service, state_dir=db.fleet.state_dir)
+    db.host.call(NODE_HOLD, state="stopped", service=db.service, state_dir=db.fleet.state_dir)
 
 
 def require_stopped(db: InfluxLegacy) -> None:

@@ -20,6 +20,7 @@ from .....module_utils._text import plural
 from ...._node import outage, packages
 from ...._node.changes import open_entry
 from ...._node.gates import behind, require_swapped, require_together
+from ...._steps.modules import NODE_HOLD
 from ..node import backup_paths, ready, swap_due
 from ..scope import InfluxLegacy
 from ..spaces import Space, in_order_of_creation, planned_spaces, space_differences
@@ -99,7 +100,7 @@ def turn_clients_away(db: InfluxLegacy) -> None:
     """Place the temporary configuration, which takes effect with the restart in the next task."""
     server.place_config(db, db.staged_config)
     if db.is_cluster:  # an interrupted run may have stopped this member
-        db.host.call("node_hold", state="released", state_dir=db.fleet.state_dir)
+        db.host.call(NODE_HOLD, state="released", state_dir=db.fleet.state_dir)
         db.host.call("ansible.builtin.service", name=db.service, state="started")
     outage.begin(db.fleet)
     server.write_marker(db)

@@ -16,6 +16,7 @@ from .....module_utils._text import byte_size
 from .....module_utils._verdict import ACCEPT_PARTIAL, objection
 from ...._node.gates import fail_on, require_together
 from ...._records.change import Verification
+from ...._steps.modules import INFLUXDB_MIGRATED_SHARDS
 from ..scope import InfluxLegacy
 from ..verification import comparison, has_verified_migration, not_all_migrated, valid_records
 from .server import fingerprint, observe_service, require_version
@@ -96,7 +97,7 @@ def _remove_or_measure(db: InfluxLegacy) -> str:
             acceptable=[ACCEPT_PARTIAL],
         )
     result = db.host.call(
-        "influxdb_migrated_shards",
+        INFLUXDB_MIGRATED_SHARDS,
         data_dir=db.node["settings"]["data_dir"],
         log_file=db.node["settings"]["log_file"],
         state="absent" if db.cleanup else "present",

@@ -23,7 +23,7 @@ from ...._node.gates import fail_on
 from ...._records import Facts
 from ...._records.packages import StagedPackage
 from ...._steps.errors import ModuleError
-from ...._steps.modules import NODE_LOCK, NODE_PACKAGE, NODE_SERVICE
+from ...._steps.modules import INFLUXDB_JOIN, NODE_LOCK, NODE_NOTE, NODE_PACKAGE, NODE_SERVICE
 from .. import join_facts, migration
 from ..join_config import node_config
 from ..scope import ToEnterprise, login
@@ -107,7 +107,7 @@ def _stage_package(db: ToEnterprise, package: Facts) -> StagedPackage:
 
 def stage_config(db: ToEnterprise) -> None:
     content = node_config(server_config(db), db.server, config_options(db))
-    db.host.call("node_note", path=db.staged_config, content=content)
+    db.host.call(NODE_NOTE, path=db.staged_config, content=content)
 
 
 def begin_join(db: ToEnterprise) -> None:
@@ -132,7 +132,7 @@ def _require_no_writes(db: ToEnterprise) -> None:
 
 def become_data_node(db: ToEnterprise) -> None:
     """Replace the server with an empty data node."""
-    db.host.call("influxdb_join", state="data_node", state_dir=db.fleet.state_dir, plan=db.plan or None)
+    db.host.call(INFLUXDB_JOIN, state="data_node", state_dir=db.fleet.state_dir, plan=db.plan or None)
 
 
 def locate_directories(db: ToEnterprise) -> None:
@@ -201,7 +201,7 @@ def finish_join(db: ToEnterprise) -> None:
     fail_on(fleet.service["objection"])
     if db.losses:  # with this record, cleanup keeps the server's directories
         db.host.write_json(f"{fleet.backup_dir}/accepted.json", {"differences": db.losses})
-    verified = db.host.call("influxdb_join", state="verified", state_dir=fleet.state_dir)
+    verified = db.host.call(INFLUXDB_JOIN, state="verified", state_dir=fleet.state_dir)
     outage.end(fleet, verified["seconds"])
     fleet.swap = {"outcome": "swapped", "downtime": verified["seconds"], "notes": db.notes}
     fleet.phase_detail = ". ".join([f"The OSS data is kept in {db.source['data_dir']}", *db.notes])

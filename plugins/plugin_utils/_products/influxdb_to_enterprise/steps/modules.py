@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from ...._node.gates import require_no_blockers
 from ...._records import Facts, Result
+from ...._steps.modules import INFLUXDB_JOIN_INFO
 from ...influxdb_enterprise.inventory import addresses
 from ...influxdb_enterprise.rebalancing import meta_nodes
 from ..checks import metadata_findings
@@ -25,7 +26,7 @@ def query_cluster(db: ToEnterprise) -> None:
 
 def read_join(db: ToEnterprise) -> None:
     """Store the host's record of the join, which is {} if none has begun."""
-    result = db.host.call("influxdb_join_info", state_dir=db.fleet.state_dir)
+    result = db.host.call(INFLUXDB_JOIN_INFO, state_dir=db.fleet.state_dir)
     db.set_join(result["join"])
 
 

@@ -13,7 +13,7 @@ from ...._node.readiness import PROBE_SECONDS, probe_findings
 from ...._plan.unknowns import can_inspect
 from ...._records import Facts
 from ...._records.packages import InstallInfo
-from ...._steps.modules import NODE_INSTALL_INFO
+from ...._steps.modules import INFLUXDB_JOIN_INFO, NODE_INFO, NODE_INSTALL_INFO, NODE_START_INFO
 from ...influxdb.node import config_path
 from ...influxdb.scope import InfluxDB
 from ...influxdb.steps.restart import compare_edited_config
@@ -142,7 +142,7 @@ def read_member_config(db: ToEnterprise) -> Facts:
     host = db.move["data_hosts"][0]
     service = db.host.hostvars[host].get("influxdb_enterprise_service") or "influxdb"
     result = db.host.attempt(
-        "node_info", package="influxdb-data", program="influxd", service=service, environment_prefix="INFLUXDB_"
+        NODE_INFO, package="influxdb-data", program="influxd", service=service, environment_prefix="INFLUXDB_"
     )
     node = result.get("node")
     if not node:
@@ -178,7 +178,7 @@ def check_join(db: ToEnterprise) -> None:
     rollback_package = find_rollback_package(fleet, oss_name, server["version"])
 
     ready = probe(server["settings"]["http"], "", PROBE_SECONDS)
-    start_info = db.host.call("node_start_info", service=server["service"]["name"], ready=ready)
+    start_info = db.host.call(NODE_START_INFO, service=server["service"]["name"], ready=ready)
 
     endpoint = db.move["data_nodes"][0]
     member_info = db.cluster_client.call("influxdb_info", **endpoint, **db.data_options, gather=["version"])
@@ -237,7 +237,7 @@ def _check_host(db: ToEnterprise, peers: Facts) -> Facts:
         "endpoints": member_addresses,
         "addresses": list(dict.fromkeys(resolved_addresses)),
     }
-    return db.host.call("influxdb_join_info", state_dir=db.fleet.state_dir, check=check)["checks"]
+    return db.host.call(INFLUXDB_JOIN_INFO, state_dir=db.fleet.state_dir, check=check)["checks"]
 
 
 def _without_port(address: str) -> str:

@@ -21,6 +21,7 @@ from .....module_utils._verdict import ACCEPT_PARTIAL, objection
 from ...._node import outage
 from ...._records import Facts, Finding
 from ...._steps.errors import ModuleError
+from ...._steps.modules import INFLUXDB_FINGERPRINT, INFLUXDB_JOIN, NODE_HOLD
 from ...._toml import slurp_text
 from ..join_checks import newer_write_findings, rollback_findings
 from ..join_facts import is_member
@@ -55,8 +56,8 @@ def _stage_config(db: ToEnterprise, planned: RollbackPlan) -> str | None:
     if not planned.rollback:
         return None
     rollback = {**planned.rollback, "config": planned.config}
-    prepared = db.host.call("influxdb_join", state="prepared", state_dir=db.fleet.state_dir, rollback=rollback)
-    return str(prepared["config"])
+    prepared = db.host.call(INFLUXDB_JOIN, state="prepared", state_dir=db.fleet.state_dir, rollback=rollback)
+    return prepared["config"]
 
 
 def _cluster_users(db: ToEnterprise) -> list[Facts] | None:
@@ -92,8 +93,8 @@ def _check_newer_writes(db: ToEnterprise) -> list[Finding]:
     if not names:
         return []
     options = {**db.move["data_nodes"][0], **db.data_options, "databases": names}
-    at_join = db.cluster_client.attempt("influxdb_fingerprint", **options, until=format_time(join_time))
-    now = db.cluster_client.attempt("influxdb_fingerprint", **options)
+    at_join = db.cluster_client.attempt(INFLUXDB_FINGERPRINT, **options, until=format_time(join_time))
+    now = db.cluster_client.attempt(INFLUXDB_FINGERPRINT, **options)
     return newer_write_findings(at_join, now)
 
 
@@ -148,7 +149,7 @@ def require_quorum(db: ToEnterprise) -> None:
 
 def _start_data_node(db: ToEnterprise) -> None:
     """Try to start the data node. A failure is ignored."""
-    db.host.attempt("influxdb_join", state="data_node", state_dir=db.fleet.state_dir)
+    db.host.attempt(INFLUXDB_JOIN, state="data_node", state_dir=db.fleet.state_dir)
 
 
 def compare_replicas(db: ToEnterprise) -> None:
@@ -178,15 +179,15 @@ def remove_data_node(db: ToEnterprise) -> None:
     """Stop the data node, and remove it from the cluster while nothing can start it."""
     outage.begin(db.fleet)
     # remove-data wipes a running node, including its hinted handoff queues. A stopped node keeps its files.
-    db.host.call("influxdb_join", state="stopped", state_dir=db.fleet.state_dir)
+    db.host.call(INFLUXDB_JOIN, state="stopped", state_dir=db.fleet.state_dir)
     # The stopped node cannot be read. The previous step has compared its replicas.
     options = modules.member_options(db, "absent", force=True, accept=[ACCEPT_PARTIAL])
     hold_options = {"state_dir": db.fleet.state_dir, "binary": db.fleet.binary}
-    db.host.call("node_hold", state="stopped", service=db.server["service"]["name"], **hold_options)
+    db.host.call(NODE_HOLD, state="stopped", service=db.server["service"]["name"], **hold_options)
     try:
         db.cluster_client.call("influxdb_cluster_member", **options)
     finally:
-        db.host.call("node_hold", state="released", **hold_options)
+        db.host.call(NODE_HOLD, state="released", **hold_options)
 
 
 def keep_data_node(db: ToEnterprise) -> None:
@@ -203,7 +204,7 @@ def restore_server(db: ToEnterprise) -> None:
     administrator = {}
     if db.server_user:
         administrator = {"username": db.server_user, "password": db.server_password}
-    restored = db.host.call("influxdb_join", state="standalone", state_dir=db.fleet.state_dir, **administrator)
+    restored = db.host.call(INFLUXDB_JOIN, state="standalone", state_dir=db.fleet.state_dir, **administrator)
     db.rollback_downtime = restored["seconds"]
     outage.end(db.fleet, restored["seconds"])
 
@@ -238,4 +239,4 @@ def verify_restored_service(db: ToEnterprise) -> None:
     fleet = db.fleet
     observe_service(db, "compared", is_server=True, restarted=True)
     if not objection(fleet.fingerprint, fleet.accept) and not fleet.service["objection"]:
-        db.host.call("influxdb_join", state="verified", state_dir=fleet.state_dir)
+        db.host.call(INFLUXDB_JOIN, state="verified", state_dir=fleet.state_dir)
