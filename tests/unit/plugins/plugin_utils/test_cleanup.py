@@ -7,7 +7,13 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cleanup import Cleanup, cleanup_refusal, measure, remove
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cleanup import (
+    Cleanup,
+    cleanup_refusal,
+    measure,
+    remove,
+    survey_peer,
+)
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
 BACKUP = {"kind": "backup", "path": "/b", "bytes": 0, "freed_bytes": 0}
@@ -83,3 +89,11 @@ def test_a_shared_host_is_cleaned_only_of_the_products_that_are_meant(settings, 
     else:
         with pytest.raises(FleetError, match="fleet_product=influxdb,couchdb"):
             remove(cleanup)
+
+
+def test_a_peer_is_surveyed_in_its_own_directory_with_what_is_accepted_for_it():
+    variables = {"item": "b", "__cleanup_measured": {"state_dirs": {"b": "/own"}}}
+    cleanup, modules = cleanup_of(fleet_accept=["data-missing@a", "values-differ@b"], **variables)
+    assert survey_peer(cleanup) == RESULT
+    (call,) = modules.arguments("node_cleanup")
+    assert (call["state_dir"], call["accept"], call["dry_run"]) == ("/own", ["values-differ"], True)

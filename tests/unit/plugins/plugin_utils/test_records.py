@@ -2,21 +2,24 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks what mypy cannot: that facts have declared fields, and that those agree with the modules."""
+"""Checks what mypy cannot: that facts and results have declared fields, and that those agree with the modules."""
 
+import ast
 from importlib import import_module
 from typing import Any, get_args, get_origin, get_type_hints, is_typeddict
 
 import pytest
 import yaml
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import bundles
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet, Run
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import ModuleResult
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps import modules
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps import contract
 
 MODULES = [value for value in vars(modules).values() if isinstance(value, modules.Module)]
-OWN_MODULES = [module for module in MODULES if "." not in module.name]
+OWN_MODULES = [module for module in MODULES if "." not in module.name and module.name not in bundles.INTERNAL]
 each_module = pytest.mark.parametrize("module", OWN_MODULES, ids=lambda module: module.name)
 
 
@@ -35,6 +38,27 @@ def type_of(fact):
 def test_every_record_in_a_fact_has_declared_fields(scope):
     facts = {name: variable for name, variable in scope.declared() if isinstance(variable, Fact)}
     assert [name for name, fact in facts.items() if is_untyped(type_of(fact))] == []
+
+
+def test_every_operation_that_steps_call_has_a_record():
+    assert bundles.INTERNAL - set(contract.RECORDS) == {"swap_poll", "trial_poll"}  # only followers call these
+
+
+def test_no_step_names_an_operation_by_a_string():
+    """mypy would not check the keys of its result."""
+    package = contract.ROOT / "plugins/plugin_utils"
+    files = set(package.rglob("*.py")) - {package / "_steps/modules.py"}
+    files -= {*package.glob("_ansible/*.py"), *package.glob("_operations/*.py")}
+    assert files
+    assert [(file.name, name) for file in files for name in operations_named_in(file)] == []
+
+
+def operations_named_in(file):
+    """Yield the operations whose name is the first argument of a call."""
+    for node in ast.walk(ast.parse(file.read_bytes())):
+        match node:
+            case ast.Call(args=[ast.Constant(str(name)), *_]) if name.removeprefix(bundles.PREFIX) in bundles.INTERNAL:
+                yield name
 
 
 def documented(module):
@@ -66,9 +90,6 @@ def test_a_record_declares_what_its_module_documents(module):
 
 
 @each_module
-def test_a_record_declares_no_result_that_none_of_its_modules_documents(module):
-    undocumented = set(module.record.__annotations__) - set(ModuleResult.__annotations__)
-    for other in OWN_MODULES:
-        if other.record is module.record:
-            undocumented -= set(documented(other))
-    assert undocumented == set()
+def test_a_record_declares_no_result_that_its_module_does_not_document(module):
+    undocumented = set(module.record.__annotations__) - set(ModuleResult.__annotations__) - set(documented(module))
+    assert undocumented <= {"reason", "why"}  # PackageInfo has these for node_package_info

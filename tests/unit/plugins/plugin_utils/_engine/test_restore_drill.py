@@ -11,7 +11,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore im
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine.test_restore_outlook import node_with
 
 SENDER = 'subscription "alerts"'
-SENDING = {"senders": [SENDER], "count": 1, "is_marked": False, "obstacle": None}
+SENDING = {"senders": [SENDER], "count": 1, "is_marked": False, "obstacle": {}}
 HELD = {"is_marked": True, "gaps": []}
 DRILL = {"fleet_restore_drill": True}
 

@@ -262,3 +262,32 @@ def test_an_interrupted_node_does_not_wait_for_the_staging_of_other_clusters(fac
     fleet, _modules = node(run=run, others=others, __fleet_stages_in_waves=True)
     stage.lock(fleet)
     assert fleet.staging_wave == staging_wave
+
+
+@pytest.mark.parametrize(
+    ("hook", "was_drained", "marker"),
+    [("after_node", True, "r1"), ("after_node", False, "r1 undrained"), ("before_node", False, "r1")],
+)
+def test_a_retry_without_before_node_remembers_an_earlier_drain(hook, was_drained, marker):
+    variables = {"fleet_hook_files": {hook: "hook.yml"}, "fleet_found_hooks": was_drained, "fleet_state_dir": "/state"}
+    fleet, modules = node({"node_note": {}}, **variables)
+    change.mark_hooks_pending(fleet)
+    (note,) = modules.arguments("node_note")
+    assert (note["path"], note["content"]) == ("/state/hooks-pending", marker)
+
+
+def test_a_peers_lock_is_only_tested_and_is_reported_at_any_age():
+    held = {"failed": True, "reason": "lock-held", "age": 86400.0}
+    fleet, modules = node({"node_lock": held}, item={"state_dir": "/own"}, fleet_break_lock="true")
+    assert inspection.read_peer_lock(fleet) == held
+    (call,) = modules.arguments("node_lock")
+    assert (call["state_dir"], call["run_id"], call["break_lock"], call["dry_run"]) == ("/own", "r1", True, True)
+    assert call["ttl"] > 365 * 86400
+
+
+def test_a_peer_is_inspected_with_its_own_names_and_a_failure_is_left_to_the_judgment():
+    names = {"package": "couchdb", "program": "beam.smp", "service": "couchdb", "product": "couchdb"}
+    peer = {**names, "others": [], "state_dir": "/own"}
+    fleet, modules = node({"node_info": {"failed": True}}, item=peer)
+    assert inspection.read_peer_state(fleet) == {"failed": True}
+    assert modules.arguments("node_info") == [{**peer, "survey": False, "dry_run": False, "delegate": None}]

@@ -11,6 +11,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps 
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
 COPY = {"paths": ["/a"], "dest": "/b"}
+PACKAGE = {"name": "influxdb", "version": "1.8.10", "dest": "/b"}
 
 
 def test_a_renamed_option_fails_the_test_of_its_caller(monkeypatch):
@@ -35,6 +36,17 @@ def test_a_renamed_option_fails_the_test_of_its_caller(monkeypatch):
         ("node_copies", COPY, {"bytes": "1"}, "node_copies.bytes is documented as int"),
         ("node_copies", COPY, {"files": ["/a"]}, "files[] is documented as dict"),
         ("influxdb_shard_info", {}, {"owners": {"wal": {"uid": 0}}}, "owners.wal.uid is not documented"),
+        ("node_package", {**PACKAGE, "src": "/a.deb"}, {}, "required by 'src': sha256"),
+        ("node_record", {}, {"open": {}}, "node_record.open is not declared"),
+        ("node_cleanup", {}, {"bytes": "1"}, "node_cleanup.bytes is declared as int"),
+        ("node_cleanup", {}, {"bytes": None}, "node_cleanup.bytes is declared as int"),
+        ("node_cleanup", {}, {"blockers": "locked"}, "node_cleanup.blockers is declared as list"),
+        ("node_cleanup", {}, {"kept": ["/a"]}, "node_cleanup.kept[] is declared as CleanupEntry"),
+        ("node_cleanup", {}, {"kept": [{"size": 1}]}, "node_cleanup.kept[].size is not declared"),
+        ("node_state_info", {}, {"space": {"free": 1}}, "node_state_info.space.free is not declared"),
+        ("node_backup", {"state": "absent"}, {"proof": {"method": "seen"}}, "which is not among"),
+        ("node_restore", {"state": "absent"}, {"outlook": {"hold": {"gaps": [1]}}}, "gaps[] is declared as str"),
+        ("cloudant_copies_info", {}, {"copies": {"shards": {"a": {"seq": 1}}}}, "shards.a.seq is not declared"),
     ],
 )
 def test_a_call_that_does_not_fit_the_module_fails(module, arguments, result, error):

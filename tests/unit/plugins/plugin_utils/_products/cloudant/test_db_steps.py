@@ -813,3 +813,14 @@ def test_the_next_run_counts_the_outage_of_a_run_that_was_killed(monkeypatch, ha
     following, _modules = node({"cloudant_node_info": server("maintenance_mode")}, cloudant_db_node=found)
     maintenance.write_record(following)
     assert outage.total(following.fleet)["downtime"] == downtime
+
+
+@pytest.mark.parametrize(
+    ("listens_at", "ssl", "host"), [("127.0.0.1", False, None), ("127.0.0.1", True, "b"), ("10.0.0.1", False, "b")]
+)
+def test_a_members_checkpoints_are_read_on_loopback_only_if_that_can_work(listens_at, ssl, host):
+    variables = {"cloudant_db_local_address": {"host": listens_at}, "cloudant_db_ssl": ssl}
+    db, modules = node({"cloudant_copies_info": NO_RESPONSE}, item=["b", {"host": "b", "port": 6984}], **variables)
+    assert rejoin.read_checkpoints(db) == NO_RESPONSE
+    (call,) = modules.arguments("cloudant_copies_info")
+    assert (call.get("host"), call["port"], call["ssl"]) == (host, 6984, ssl)

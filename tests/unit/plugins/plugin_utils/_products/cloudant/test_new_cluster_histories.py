@@ -87,7 +87,7 @@ class Clusters:
         return copy.deepcopy((self.old, self.new, self.jobs))
 
     def node_info(self, _arguments):
-        return {"node": NODE, "files": {FILE: {"content": base64.b64encode(self.stored.encode())}}}
+        return {"node": NODE, "files": {FILE: {"content": base64.b64encode(self.stored.encode()).decode()}}}
 
     def node_note(self, arguments):
         self.stored = arguments["content"]

@@ -34,7 +34,7 @@ def detected(modules=(), *, old=None, new=None, stored="{}", nodes="n", directio
     db, called = scripted(
         Migration,
         {
-            "node_info": {"node": NODE, "files": {FILE: {"content": base64.b64encode(stored.encode())}}},
+            "node_info": {"node": NODE, "files": {FILE: {"content": base64.b64encode(stored.encode()).decode()}}},
             "couchdb_info": lambda arguments: servers[arguments["host"]],
             **{name: {} for name in ("node_note", "couchdb_replication", "couchdb_metadata", "wait_for")},
             **dict(modules),

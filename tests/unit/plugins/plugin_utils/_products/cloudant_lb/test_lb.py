@@ -360,7 +360,6 @@ def test_availability_watch_results(outages: list[Any], words: str) -> None:
     seen = {"requests": 9, "slowest": 0.03, "away": 1.5, "outages": outages, "finished": True}
     assert words in records.watched(SWAP, seen)["notes"][-1]
     assert "ended early" in records.watch_summary({**seen, "finished": False})
-    assert records.watched(SWAP, {"skipped": True}) == SWAP
     assert records.watched(SWAP, {"msg": "no watch"})["notes"][-1] == "The virtual address was not measured: no watch"
 
 

@@ -377,3 +377,11 @@ def test_the_next_run_counts_the_drain_of_a_run_that_was_killed(monkeypatch):
 def test_a_host_outside_the_group_of_the_playbook_finds_its_cluster(group, expected):
     db, _modules = node(fleet_group="influxdb_enterprise", groups={"all": ["a", "b"], "influxdb_enterprise": group})
     assert db.inventory == expected
+
+
+def test_a_rebalance_only_tests_the_lock_of_a_member_outside_the_run():
+    variables = {"item": {"state_dir": "/own"}, "__influxdb_rebalance_run": {"id": "r2"}}
+    db, modules = scripted(rebalance.Rebalance, {"node_lock": FAILED}, **variables)
+    assert rebalance.read_outside_lock(db) == FAILED
+    (call,) = modules.arguments("node_lock")
+    assert (call["state_dir"], call["run_id"], call["break_lock"], call["dry_run"]) == ("/own", "r2", False, True)

@@ -372,3 +372,10 @@ def test_the_next_run_counts_the_outage_of_a_run_that_was_killed(monkeypatch, ad
     following, _modules = member(influxdb_legacy_node=found, influxdb_legacy_address=address)
     upgrade.note_earlier_outage(following)
     assert outage.total(following.fleet)["downtime"] == downtime
+
+
+def test_a_service_that_cannot_be_held_stopped_fails_the_step():
+    db, modules = member({"node_hold": {"failed": True, "msg": "It still runs"}}, influxdb_legacy_service="own")
+    with pytest.raises(FleetError, match="It still runs"):
+        server.hold_stopped(db)
+    assert [(call["state"], call["service"]) for call in modules.arguments("node_hold")] == [("stopped", "own")]

@@ -51,11 +51,9 @@ def planned(*edits, config=None, environment=None, saved=(ROOT,), users=(ROOT,),
     metadata = {"databases": [{"name": "db"}], "users": list(saved)}
     join = {"context": {"source": "1.7.0", "api": {}}, "timeout": 9, "metadata": metadata}
     texts = {"saved": OSS, "joined": joined, "current": current}
-    text, result = join_rollback.plan(
-        join, texts, {"environment": environment or {}, "users": users, "username": username}
-    )
-    assert "hidden" not in text + str(result)
-    return text, {one["id"]: one["message"] for one in result["findings"]}, result
+    result = join_rollback.plan(join, texts, environment or {}, users, username)
+    assert "hidden" not in str(result)
+    return result.config or OSS, {one["id"]: one["message"] for one in result.findings}, result
 
 
 def test_a_join_opens_the_cluster_port():
@@ -83,7 +81,7 @@ def test_edits_are_carried_back_and_the_join_is_undone():
         "udp": [{"enabled": True}],
     }
     assert "# fast disk" in text and findings == {}
-    assert result["rollback"]["rollback_ready"]["url"] == "http://127.0.0.1:9086/ping"
+    assert result.rollback["rollback_ready"]["url"] == "http://127.0.0.1:9086/ping"
 
 
 @pytest.mark.parametrize(
@@ -134,3 +132,8 @@ def test_users_that_changed_in_the_cluster_are_named():
     assert list(planned(AUTH, users=None)[1]) == ["users-unchecked"]
     assert planned(AUTH, saved=[], users=[ROOT])[1] == {}
     assert "refuse every request" in planned(AUTH, saved=[ann])[1]["admin-missing"]
+
+
+def test_only_a_configuration_that_differs_from_the_saved_one_is_sent():
+    assert planned()[2].config is None
+    assert "warn" in planned(("[data]", '[logging]\nlevel = "warn"\n[data]'))[2].config

@@ -11,6 +11,7 @@ from unittest.mock import Mock
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_to_enterprise import join_rollback
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._products.influxdb_to_enterprise.test_migration_steps import (
     CLUSTER,
     CONTEXT,
@@ -35,6 +36,17 @@ MOVE = {**FACTS["move"], "metadata": EMPTY, "release": "1.2.0", "copies": 2, "er
 VERSIONS = {"source": "1.8.10", "target": "1.2.0", "manager": "dpkg"}
 RECORD = {**JOIN, "context": {**CONTEXT, **VERSIONS}, "metadata": STORED, "source": DIRECTORIES, "damaged": []}
 PACKAGE = {"name": "influxdb", "arch": "amd64", "relations": {}, "files": [], "package_version": "1", "manager": "dpkg"}
+ROLLBACK = {"ready": {"url": "http://a/ping"}, "rollback_ready": {"url": "http://a/ping"}, "context": {"port": 9086}}
+
+
+def joined(monkeypatch, record, **planned):
+    """Return the results with which a rollback reads a join, and plans this."""
+    monkeypatch.setattr(rollback, "plan", lambda *_arguments: join_rollback.RollbackPlan(rollback=ROLLBACK, **planned))
+    return {
+        "influxdb_join_info": {"join": {**record, "configs": {"saved": "/saved.conf"}}},
+        "slurp": {"content": ""},
+        "influxdb_join": {"config": "/staged"},
+    }
 
 
 def raises(message):
@@ -87,21 +99,22 @@ def test_a_finished_migration_needs_one_cluster_version_and_a_joined_host_must_s
         ("upgrade", RECORD, False, ["influxdb_metadata"]),
         ("upgrade", RECORD, True, []),
         ("rollback", {}, True, []),
-        ("rollback", RECORD, True, ["influxdb_info", "influxdb_join_rollback"]),
-        ("recover", RECORD, False, ["influxdb_join_rollback"]),
+        ("rollback", RECORD, True, ["influxdb_info", "influxdb_join_info", "slurp"]),
+        ("recover", RECORD, False, ["influxdb_join_info", "slurp"]),
         ("recover", RECORD, True, []),
     ],
 )
-def test_preflight_checks_only_the_pending_change_and_changes_nothing(direction, record, moved, called):
+def test_preflight_checks_only_the_pending_change_and_changes_nothing(monkeypatch, direction, record, moved, called):
     results = dict.fromkeys(("influxdb_metadata", "influxdb_info", "influxdb_transfer"), FAILED)
-    results["influxdb_join_rollback"] = {"join": record, "config_diff": "", "findings": [{"id": "setting"}]}
+    results.update(joined(monkeypatch, record, findings=[{"id": "setting"}]))
     facts = {"move": MOVE, "join": record, "cluster_info": FAILED}
     db, modules = scope(
         results, facts, direction=direction, fleet_node={"moved": moved}, influxdb_node={**SERVER, "server": {}}
     )
     preflight.preflight(db)
     assert modules.names == called
-    assert all(arguments["dry_run"] for name, arguments in modules.calls if name != "influxdb_info")
+    readers = ("influxdb_info", "influxdb_join_info", "slurp")
+    assert all(arguments["dry_run"] for name, arguments in modules.calls if name not in readers)
     assert db.fleet.has_finding("setting") == (direction == "rollback" and bool(record))
     assert db.fleet.has_finding("shards-unchecked") == ("influxdb_transfer" in called)
     assert db.fleet.has_finding("join-unfinished") == (called == ["influxdb_metadata"])
@@ -181,12 +194,31 @@ def test_a_server_is_not_retired_with_metadata_that_was_not_copied(stored, error
 
 
 @pytest.mark.parametrize(("starts", "error"), [(True, ""), (False, r"1\.8\.10 does not start .*: Bad key")])
-def test_a_rollback_is_refused_if_the_server_would_not_start(starts, error):
-    results = {"influxdb_join_rollback": {"join": {**RECORD, "package": PACKAGE}, "config": "/staged"}}
+def test_a_rollback_is_refused_if_the_server_would_not_start(monkeypatch, starts, error):
+    results = joined(monkeypatch, {**RECORD, "package": PACKAGE})
     results["influxdb_rehearsal"] = {"starts": starts, "problem": "Bad key"}
     node = {**SERVER, "service": {"name": "influxdb", "user": "influxdb", "environment_files": []}}
+    db, modules = scope(results, influxdb_node=node)
     with raises(error):
-        rollback.test_server_start(scope(results, influxdb_node=node)[0])
+        rollback.test_server_start(db)
+    assert modules.arguments("influxdb_rehearsal")[0]["staged_config"] == "/staged"
+
+
+@pytest.mark.parametrize("config", [None, "password = 'secret'"])
+def test_the_servers_configuration_goes_only_to_the_node(monkeypatch, config):
+    db, modules = scope(joined(monkeypatch, {**RECORD, "phase": "started"}, config=config))
+    rollback.prepare_rollback(db)
+    (call,) = modules.arguments("influxdb_join")
+    assert (call["state"], call["rollback"]) == ("prepared", {**ROLLBACK, "config": config})
+    assert db.data_node == {**RECORD["context"], "port": 9086}
+    assert "secret" not in str(db.host.facts)
+
+
+def test_a_rollback_is_not_prepared_without_the_configurations(monkeypatch):
+    db, modules = scope({**joined(monkeypatch, RECORD), "slurp": FAILED})
+    with raises(r"/saved\.conf cannot be read: It broke"):
+        rollback.prepare_rollback(db)
+    assert "influxdb_join" not in modules.names
 
 
 @pytest.mark.parametrize(("cluster", "states"), [(CLUSTER, ["data_node"]), ({**CLUSTER, "members": []}, [])])

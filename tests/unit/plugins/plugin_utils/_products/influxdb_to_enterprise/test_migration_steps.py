@@ -129,7 +129,7 @@ def test_a_resumed_join_keeps_its_baseline():
 
 @pytest.mark.parametrize(("record", "observes"), [({}, False), ({**JOIN, "phase": "started"}, False), (JOIN, True)])
 def test_only_a_finished_join_gets_a_new_baseline_and_its_failure_is_tolerated(record, observes):
-    db, modules = scope({"influxdb_join_rollback": {"join": record, "announced": []}, "node_service": FAILED})
+    db, modules = scope({"influxdb_join_info": {"join": record}, "node_service": FAILED})
     rollback.prepare_rollback(db)
     assert (db.fleet.untouched, "node_service" in modules.names) == (not record, observes)
 
@@ -228,8 +228,7 @@ def counted(recent, old=5):
 )
 def test_only_newer_points_stop_the_rollback_of_a_join(shard_end, counts, expected):
     record = {**JOIN, "damaged": []}
-    carried = {"join": record, "config_diff": "", "findings": []}
-    results = {"influxdb_info": FAILED, "influxdb_join_rollback": carried, "influxdb_fingerprint": counts}
+    results = {"influxdb_info": FAILED, "influxdb_join_info": {"join": record}, "influxdb_fingerprint": counts}
     cluster = {**CLUSTER, "shards": [{"id": 1, "database": "db", "end": shard_end, "owners": []}]}
     move = {**FACTS["move"], "metadata": {"databases": [{"name": "db"}]}}
     db, _modules = scope(results, {"cluster_info": cluster, "move": move}, fleet_node={"moved": True})
@@ -256,3 +255,9 @@ def test_a_join_records_what_only_the_saved_directories_hold(counts, set_aside, 
     join.finish_join(db)
     paths = [call["path"] for call in modules.arguments("node_note")]
     assert paths == [f"{db.fleet.backup_dir}/accepted.json"] * is_recorded
+
+
+def test_a_resumed_join_becomes_a_data_node_without_a_plan():
+    db, modules = scope({"influxdb_join": {}})
+    join.become_data_node(db)
+    assert [(call["state"], "plan" in call) for call in modules.arguments("influxdb_join")] == [("data_node", False)]
