@@ -69,7 +69,7 @@ options:
     type: int
     default: 0
   ready_timeout:
-    description: Seconds that the trial server's start may make no progress, as in M(dbfleet.upgrade.node_swap).
+    description: Seconds that the trial server's start may make no progress, which is opening more files or using more memory.
     type: int
     default: 600
   accept_damage:
@@ -121,7 +121,7 @@ options:
     version_added: 0.3.0
   usage:
     description:
-      - How clients use the server, as M(dbfleet.upgrade.node_service) returns it. Without it, every user is tried.
+      - How clients use the server, as M(dbfleet.upgrade.influxdb_data_check) returns it. Without it, every user is tried.
       - The trial server parses the queries in its request log, without executing them.
     type: dict
     default: {}
@@ -143,16 +143,16 @@ options:
     type: bool
     default: false
   left_by_new:
-    description: To try a rollback, the option of M(dbfleet.upgrade.node_swap) with this name. It is applied to the clone.
+    description: To try a rollback, the files to move aside in the clone, each with a C(folder) and a glob C(pattern). The roles set it.
     type: list
     elements: dict
     default: []
   storage:
-    description: To try a rollback, the option of M(dbfleet.upgrade.node_swap) with this name. It is applied to the clone.
+    description: To try a rollback, the versions and index type by which the clone's indexes are reset. The roles set it.
     type: dict
   backup:
     description:
-      - A backup that M(dbfleet.upgrade.node_backup) has copied and not finished. The trial server gets a copy of its data, and is
+      - A backup that the roles have copied and not yet finished. The trial server gets a copy of its data, and is
         verified only against those files. With O(verify_files), production is checked to explain a difference.
     type: path
     version_added: 0.6.0

@@ -197,7 +197,11 @@ _Node = TypedDict(
 
 
 class Found(Backup, _Node):
+<<<<<<< HEAD
     """The result of node_restore."""
+=======
+    """What node_restore reports about the node and the chosen backup."""
+>>>>>>> records
 
 
 # The result outlook
