@@ -4,9 +4,6 @@
 requires_ansible: ">=2.16.0"
 
 plugin_routing:
-  doc_fragments:
-    influxdb_folders:
-      redirect: dbfleet.upgrade.influxdb_directories
   # Do not add action redirects for these: from ansible-core 2.19 on, the modules would lose their module_defaults.
   modules:
     cloudant_cluster_info: {action_plugin: dbfleet.upgrade.api}

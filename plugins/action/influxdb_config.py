@@ -26,7 +26,7 @@ from ..module_utils._version_rules.influxdb import V1_CONFIG
 from ..plugin_utils._ansible.action import Action
 from ..plugin_utils._inputs.values import require_quoted_version, version_text
 from ..plugin_utils._products.influxdb import keys, units
-from ..plugin_utils._products.influxdb.config import Merge, merge
+from ..plugin_utils._products.influxdb.config import merge
 from ..plugin_utils._products.influxdb.config_rollback import CarryBack, carry_back
 from ..plugin_utils._records import Result
 from ..plugin_utils._records.container import Container
@@ -47,7 +47,6 @@ ARGUMENTS: dict[str, Any] = {
     "to_version": {"type": "str", "required": True},
     "environment": {"type": "dict", "default": {}},
     "dest": {"type": "str"},
-    "validate_with": {"type": "str"},
 }
 
 
@@ -149,13 +148,9 @@ class ActionModule(Action):
         )
         link = options["path"] if merged.is_kept else ""
         changed = self._stage(options["dest"], Staged(merged.text, link))
-        candidate = None
-        if options["dest"]:
-            candidate = self._candidate(options, merged, changed)
         return {
             **_common_result(content, merged.announced),
             "changed": changed,
-            "candidate": candidate,
             "diff": self._diff(options, old, merged.text),
             "carried": merged.carried,
             "renamed": merged.renamed,
@@ -215,21 +210,6 @@ class ActionModule(Action):
         if result["rc"] != 0:
             raise FleetError(f"{dest} cannot be written: {result['stderr']}")
         return bool(result["stdout"])
-
-    def _candidate(self, options: dict[str, Any], merged: Merge, changed: bool) -> dict[str, Any]:
-        """Describe the staged file, after applying the deprecated option validate_with to it."""
-        program = options["validate_with"]
-        dest = options["dest"]
-        is_unwritten = changed and self.task.check_mode
-        validated = bool(program) and not is_unwritten
-        if validated:
-            expected = "a configuration that the new version accepts"
-            remedy = "correct the node's configuration and run again"
-            warnings = self._run_config(program, dest, expected, remedy, quiet=True)
-            if "deprecated" in warnings.lower():
-                problem = f"{program} reports deprecated settings in {dest}: {mask(warnings.strip())}"
-                raise FleetError(problem, expected, remedy)
-        return {"dest": dest, "sha256": hashlib.sha256(merged.text.encode()).hexdigest(), "validated": validated}
 
     @staticmethod
     def _diff(options: dict[str, Any], old: str, new: str) -> dict[str, str]:

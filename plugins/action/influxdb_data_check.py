@@ -14,7 +14,6 @@ from ..module_utils._host.progress import speed
 from ..module_utils._host.store import replace
 from ..module_utils._influxdb.verify.job import EARLIER_RUN
 from ..plugin_utils._ansible.follower import ResumingAction
-from ..plugin_utils._ansible.skipped_alias import with_alias
 from ..plugin_utils._records import Result
 from ..plugin_utils._report.progress import format_progress
 
@@ -29,7 +28,7 @@ class ActionModule(ResumingAction):
         self._begun = self.clock()
         self._kept_results: Result = {}  # those that only the first call returns
         result = self._resume(self._checkpoint.arguments())
-        return with_alias({**self._kept_results, **result}, self.task)
+        return {**self._kept_results, **result}
 
     def _host(self) -> str:
         return self.task.delegate_to or super()._host()

@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from ..modules import influxdb_fingerprint
 from ..plugin_utils._ansible.in_process import ApiAction
-from ..plugin_utils._ansible.skipped_alias import SkippedAlias
 
 
-class ActionModule(SkippedAlias, ApiAction):
+class ActionModule(ApiAction):
     module = influxdb_fingerprint

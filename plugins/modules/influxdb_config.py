@@ -79,12 +79,6 @@ options:
       - Path on the node for the merged file, which gets mode 0600. Without it, nothing is written.
       - Test the file with M(dbfleet.upgrade.influxdb_rehearsal).
     type: str
-  validate_with:
-    description:
-      - Deprecated. Use M(dbfleet.upgrade.influxdb_rehearsal), which also detects errors that only appear at startup.
-      - Path of the new C(influxd) on the node. The task fails if C(influxd config) rejects O(dest) or reports deprecated settings.
-      - Ignored without O(dest), and in check mode unless O(dest) is already up to date.
-    type: str
 attributes:
   action:
     support: full
@@ -142,20 +136,6 @@ announced:
   version_added: 0.2.0
   elements: dict
   returned: success
-candidate:
-  description: Deprecated. The merged file on the node. Null without O(dest).
-  type: dict
-  returned: with O(direction=upgrade)
-  contains:
-    dest:
-      description: Path of the file.
-      type: str
-    sha256:
-      description: SHA-256 of the merged text. In check mode the file may not exist yet.
-      type: str
-    validated:
-      description: Whether O(validate_with) accepted the file.
-      type: bool
 carried:
   description: The user's values that the merged configuration holds.
   type: list

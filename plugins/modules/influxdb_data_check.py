@@ -96,11 +96,6 @@ conflicts:
   returned: success
   type: dict
   version_added: 0.2.0
-skipped:
-  description: Deprecated alias of RV(not_compared). Ansible reserves this name.
-  returned: before ansible-core 2.21, if the task has neither failed_when nor changed_when
-  type: list
-  elements: str
 not_compared:
   description: What could not be queried within the server's limits, and tag indexes that select nothing.
   returned: success

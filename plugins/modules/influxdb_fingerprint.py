@@ -171,11 +171,6 @@ expired_buckets:
   description: Number of shard groups of O(baseline) that have expired since and were not compared.
   returned: success
   type: int
-skipped:
-  description: Deprecated alias of RV(not_compared). Ansible reserves this name.
-  returned: before ansible-core 2.21, if the task has neither failed_when nor changed_when
-  type: list
-  elements: str
 difference_subjects:
   description: Keys for RV(differences), for comparing two results.
   returned: after a comparison

@@ -171,11 +171,6 @@ equal:
   description: Whether there is no difference; null without O(baseline).
   returned: success
   type: bool
-skipped:
-  description: Deprecated alias of RV(not_compared). Ansible reserves this name.
-  returned: before ansible-core 2.21, if the task has neither failed_when nor changed_when
-  type: list
-  elements: str
 difference_subjects:
   description: Keys for RV(differences), for comparing two results.
   returned: after a comparison

@@ -214,10 +214,6 @@ restored:
     For an undo, whether it has been done.
   returned: unless O(state=absent)
   type: bool
-restarted:
-  description: Deprecated, and always false. A server that has restarted counts as RV(restored).
-  returned: with O(state=inspected)
-  type: bool
 earlier:
   description:
     - The C(name) and C(time) of the last finished restore, and whether it C(is_same). Empty if its data is gone.

@@ -9,7 +9,7 @@ from functools import cache
 import defaults
 import pytest
 import simulated
-from conftest import CORE, TESTS, WORKER
+from conftest import CORE, WORKER
 from runs import launch, phrase
 
 installation = cache(lambda: simulated.install(CORE, WORKER))
@@ -194,15 +194,6 @@ def test_a_pattern_without_hosts_is_refused(tmp_path):
     run = Simulation(tmp_path, a1={}).run(fleet_hosts="typo")
     assert run.code != 0
     assert run.console.count(phrase("matches no host")) == 1
-
-
-@pytest.mark.sample
-def test_a_playbook_built_from_the_released_entry_points_still_works(tmp_path):
-    fleet = Simulation(tmp_path, a1=A, a2=A)
-    run = fleet.run(
-        playbook=str(TESTS / "fixtures" / "released-engine.yml"), fleet_group="influxdb", fleet_path="influxdb"
-    )
-    assert (run.code, fleet.events) == (0, ["upgrade a1", "upgrade a2"]), run.text
 
 
 @pytest.mark.parametrize("failing", [["a1"], ["a1", "b1"]])

@@ -15,7 +15,6 @@ from pathlib import Path
 
 import pytest
 from change import Change
-from examples import run_playbooks
 from test_service import ADMIN, InfluxdbObserver, Service, ids
 
 from dbfleet_lab.loopback.influxd import Influxd
@@ -76,23 +75,3 @@ def test_a_released_baseline_accepts_the_same_service_and_detects_a_change(archi
         assert (result["objection"], bool(result["compared"])) == ("", True)
         service.restart(http={"auth-enabled": False})
         assert "access-anonymous" in ids(service.call("compared"))
-
-
-def test_the_deprecated_entry_points_package_and_copies(tmp_path):
-    package = RELEASED.parent / "packages" / "influxdb_1.4.3_amd64.deb"
-    for name in ("used/swap", "unused/files"):
-        (tmp_path / "backup" / name).mkdir(parents=True)
-    stage = {"name": "influxdb", "version": "1.4.3", "package": {"file": package}, "sha256": "", "sources": ["cache"]}
-    calls = [
-        ("copies", {"fleet_copies": {"path": tmp_path / "backup" / name, "attempt": 2}}) for name in ("used", "unused")
-    ]
-    tasks = [
-        {"include_role": {"name": "dbfleet.upgrade.fleet", "tasks_from": name}, "vars": variables}
-        for name, variables in (*calls, ("package", {"fleet_stage": stage}))
-    ]
-    tasks.append({"assert": {"that": "fleet_staged.path is file"}})
-    playbook = tmp_path / "play.yml"
-    playbook.write_text(json.dumps([{"hosts": "node", "gather_facts": False, "tasks": tasks}], default=str))
-    run_playbooks(tmp_path, playbook, fleet_state_dir=tmp_path, fleet_cache_dir=tmp_path / "cache")
-    assert [path.match("used~*-2") for path in (tmp_path / "backup").iterdir()] == [True]
-    assert [path.read_bytes() for path in tmp_path.glob("stage/*.deb")] == [package.read_bytes()]

@@ -117,10 +117,9 @@ def released_names(root):
 
 def mismatched_findings(root):
     source, catalogue = finding_ids.Source(root), finding_ids.catalogue(root)
-    retired = set(catalogue.pop("retired", ()))
     for role, entries in catalogue.items():
         yield from (f"meta/findings/{role}.yml: {id_} is not in the source" for id_ in entries if id_ not in source)
-    expected = source.declared | (set(re.findall(r"(?m)^finding (.+)", released_names(root))) - retired)
+    expected = source.declared | set(re.findall(r"(?m)^finding (.+)", released_names(root)))
     yield from (f"meta/findings: {id_} is not described" for id_ in sorted(expected.difference(*catalogue.values())))
 
 
@@ -139,14 +138,15 @@ def unknown_markup(modules):
 
 
 def wrong_versions(root, modules):
-    """Find a version that has already been released, and new modules that claim another."""
+    """Find a version that has already been released, and new public modules that claim another."""
     version = interfaces.version(root)
     for recorded in interfaces.load_yaml((root / "changelogs" / "changelog.yaml").read_bytes())["releases"]:
         if interfaces.version_key(version) <= interfaces.version_key(recorded):
             yield f"galaxy.yml: the version must be later than the released {recorded}"
     released = released_names(root).splitlines()
     for name, doc in modules.items():
-        if f"module {name}" not in released and doc.get("version_added") != version:
+        is_new = f"module {name}" not in released and not docs.is_internal(doc)
+        if is_new and doc.get("version_added") != version:
             yield f"plugins/modules/{name}.py: version_added must be {version}"
 
 

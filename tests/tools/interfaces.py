@@ -2,13 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Lists the public interface of a source tree, one name per line, without importing it."""
+"""Lists the names that a source tree offers to users, one per line, without importing it."""
 
 from __future__ import annotations
 
 import ast
 
 import yaml
+
+INTERNAL_MARK = "(internal) "
 
 
 def load_yaml(text):
@@ -87,23 +89,32 @@ def _options(owner, options):
             yield from _options(f"{owner}{spelling}.", spec.get("suboptions") or spec.get("options"))
 
 
+def is_internal(doc):
+    return doc["short_description"].startswith(INTERNAL_MARK)
+
+
+def main_variables(entry_points):
+    """Return a role's settings. The other options of its entry points are arguments that our own roles pass."""
+    return max((spec.get("options") or {} for spec in entry_points.values()), key=len)
+
+
+def module_names(name, doc):
+    """Return a module's name, options and results."""
+    found = {f"module {name}"}
+    found.update(_options(f"module {name} option ", doc.get("options")))
+    found.update(f"module {name} result {key}" for key, _spec in flatten(doc["returns"]))
+    return found
+
+
 def names(root):
-    """Return every public name except the finding ids."""
+    """Return every public name except the finding ids. Internal modules and the roles' entry points are private."""
     found = {f"playbook {file.stem}" for file in root.glob("playbooks/[a-z]*.yml")}
     found.update(f"callback {name}" for name in plugins(root, "callback"))
     for name, doc in modules(root).items():
-        found.add(f"module {name}")
-        found.update(_options(f"module {name} option ", doc.get("options")))
-        found.update(f"module {name} result {key}" for key, _spec in flatten(doc["returns"]))
-    for name, values in plugins(root, "filter").items():
-        found.add(f"filter {name}")
-        for functions in values.get("FUNCTIONS", {}).values():
-            found.update(f"filter {name} function {function.partition('=')[0]}" for function in functions)
+        if not is_internal(doc):
+            found.update(module_names(name, doc))
     for role, entry_points in roles(root).items():
-        for entry_point, spec in entry_points.items():
-            if (root / "roles" / role / "tasks" / f"{entry_point}.yml").is_file():
-                found.add(f"role {role} entry point {entry_point}")
-            found.update(_options(f"role {role} variable ", spec.get("options")))
+        found.update(_options(f"role {role} variable ", main_variables(entry_points)))
     for file in root.glob("roles/*/defaults/main.yml"):
         names = [name for name in load_yaml(file.read_bytes()) if not name.startswith(("_", "ansible_"))]
         found.update(f"role {file.parts[-3]} variable {name}" for name in names)

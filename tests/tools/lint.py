@@ -16,7 +16,7 @@ import venvs
 PIPELINES = "docs/examples/pipelines"
 PLUGINS = "ansible_collections/dbfleet/upgrade/plugins"
 # Directories of plugins that mypy checks; those that run on nodes have their types in comments.
-TYPED_PLUGINS = ["action", "callback", "filter", "lookup", "module_utils", "modules", "plugin_utils"]
+TYPED_PLUGINS = ["action", "callback", "lookup", "module_utils", "modules", "plugin_utils"]
 
 
 def first_line(file: Path) -> bytes:

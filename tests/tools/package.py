@@ -55,11 +55,10 @@ def install(tools: Path, tarball: Path, place: Path) -> None:
 
 
 def names(doc: partial[str], installed: Path) -> dict[str, list[str]]:
-    """Return the modules, roles and filters that must be documented, by type."""
+    """Return the modules and roles that must be documented, by type."""
     return {
         "module": sorted(f"{NAME}.{file.stem}" for file in installed.glob("plugins/modules/[a-z]*.py")),
         "role": sorted(f"{NAME}.{directory.name}" for directory in installed.glob("roles/*")),
-        "filter": sorted(json.loads(doc("--type", "filter", "--list", "--json", NAME))),
     }
 
 

@@ -53,10 +53,8 @@ BESIDE_THE_ENGINE = {
         "packages",
         "installer",
         "installable",
-        "together",
     ],
     "Entry points of the playbooks `status` and `report`": ["status", "rewrite"],
-    "Deprecated entry points": ["wish", "ask", "package", "copies"],
 }
 
 PROCEDURE_TABLE = re.compile(r"^\| Vendor's step \| Done by \|\n.+\n((?:\|.+\n)+)", re.MULTILINE)

@@ -150,7 +150,7 @@ def test_the_findings_can_occur():
     known.add("owners-unchecked")  # check_runner.py computes it
     # A module's reason for a failure in preflight becomes a finding's id.
     known.update(re.findall(r'reason="([\w-]+)"', source("plugins/**/*.py")))
-    require_known(named, known.difference(entry.findall(source("meta/findings/retired.yml"))))
+    require_known(named, known)
 
 
 def test_the_variables_exist():

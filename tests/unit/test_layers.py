@@ -48,9 +48,8 @@ def imports(directory):
     for file in (ROOT / "plugins" / directory).rglob("*.py"):
         for origin, names in IMPORT.findall(file.read_text(encoding="utf-8")):
             parts = resolve_name(origin, ".".join(file.parent.relative_to(ROOT).parts)).split(".")[1:]
-            if parts[-2:] != ["_deprecated", "facts"]:  # a table without imports
-                for name in re.findall(r"\w+", re.sub(r"#.*| as \w+", "", names)):
-                    yield file.relative_to(ROOT / "plugins").with_suffix(""), Path(*parts, name)
+            for name in re.findall(r"\w+", re.sub(r"#.*| as \w+", "", names)):
+                yield file.relative_to(ROOT / "plugins").with_suffix(""), Path(*parts, name)
 
 
 def used(directory):

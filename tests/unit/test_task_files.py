@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import re
-from importlib import import_module
 from pathlib import Path
 
 import jinja2
@@ -31,23 +30,6 @@ def test_every_literal_include_exists():
             included.append(ROOT / "roles" / role / "tasks" / f"{name}.yml")
     assert included
     assert [path for path in included if not path.exists()] == []
-
-
-def test_every_filter_function_that_is_called_exists():
-    calls = {
-        call
-        for pattern in ("roles/**/*.yml", "roles/**/*.j2", "playbooks/*.yml")
-        for file in ROOT.glob(pattern)
-        for call in re.findall(r"""dbfleet\.upgrade\.(\w+)(?:\(|',)\s*['"](\w+)""", file.read_text(encoding="utf-8"))
-    }
-    listed = {
-        (file.stem, function.partition("=")[0])
-        for file in ROOT.glob("plugins/filter/[!_]*.py")
-        for names in import_module(f"ansible_collections.dbfleet.upgrade.plugins.filter.{file.stem}").FUNCTIONS.values()
-        for function in names
-    }
-    lookups = {file.stem for file in ROOT.glob("plugins/lookup/*.py")}
-    assert [(plugin, function) for plugin, function in calls - listed if plugin not in lookups] == []
 
 
 def test_the_tasks_name_exactly_the_steps_that_exist():

@@ -172,7 +172,7 @@ def test_every_entry_point_names_a_playbook_that_exists():
 
 
 def test_a_node_can_be_inspected_without_a_plan_but_not_changed():
-    facts = {"fleet_wish": {}, "fleet_node": {"version": "1.3.9"}, "fleet_plan_node": {}}
+    facts = {"fleet_request": {}, "fleet_node": {"version": "1.3.9"}, "fleet_plan_node": {}}
     allowed = [entry for role, entry in entry_points() if role == "influxdb" and not error_of(role, entry, **facts)]
     assert allowed == ["detect", "preflight"]
 

@@ -86,7 +86,6 @@ class Call(object):
         found = _describe(work, self._earlier(work))
         if self.options["state"] == "inspected":
             found["undo_obstacle"] = _undo_obstacle(work, found)
-            found["restarted"] = False
             return found
         if self._is_done(work):
             return found

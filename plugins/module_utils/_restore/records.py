@@ -180,7 +180,6 @@ _Node = TypedDict(
         "machine": "Dict[str, Any]",  # see _backup/machine.py
         "unfinished": Unfinished,
         "restored": bool,
-        "restarted": bool,
         "earlier": Earlier,
         "undo": "List[Dict[str, Any]]",  # see _host/undo_points.py
         "undo_obstacle": str,

@@ -68,7 +68,7 @@ def is_out(facts: Facts, direction: str) -> bool | None:
 
 def _may_drain(facts: Facts) -> bool:
     if facts.get("fleet_lock_lost"):  # which has removed the hooks from the run
-        return "before_node" in configured(facts["fleet_wish"])
+        return "before_node" in configured(facts["fleet_request"])
     return "before_node" in facts.get("fleet_hook_files", {})
 
 

@@ -64,12 +64,12 @@ def _was_lost_in_preflight(facts: Facts, findings: Sequence[Finding]) -> bool:
 
 def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
     node: NodeSummary = facts.get("fleet_node") or {}
-    recovery: Recovery = facts.get("fleet_kept") or {}
+    recovery: Recovery = facts.get("fleet_recovery") or {}
     earlier: EarlierUpgrade = facts.get("fleet_earlier_upgrade") or {}
     findings = list(facts.get("fleet_findings") or [])
     version = node.get("version") or ""
 
-    settings: HostSettings = facts["fleet_wish"]
+    settings: HostSettings = facts["fleet_request"]
     container: Container = facts.get("fleet_runtime") or {}
     disk_needed = node.get("disk_needed") or 0
     disk_needed += container.get("unsaved_bytes", 0)  # the running image is saved for a rollback

@@ -16,15 +16,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ...module_utils._verdict import ACCEPT_PARTIAL, accepted_ids, coverage, gaps, objection, summary
+from ...module_utils._verdict import ACCEPT_PARTIAL, accepted_ids, coverage, gaps, objection
 from .._records import Facts
 from .._records.change import Outcome, Service, Swap, Verification
 from .._records.node import NodeSummary
 from .._records.plan import PlanEntry
 from .._records.run import HostSettings
-
-# Released filter functions, which plugins/filter/fleet.py looks up here.
-__all__ = ["accepted_ids", "coverage", "objection", "summary"]
 
 
 def comparison(facts: Facts) -> Verification:
@@ -32,7 +29,7 @@ def comparison(facts: Facts) -> Verification:
     record: Verification = {**(facts.get("fleet_fingerprint") or {})}
     if not gaps(record) and not record.get("differences"):  # each wave would read the settings of all earlier nodes
         return record
-    settings: HostSettings = facts.get("fleet_wish") or {}
+    settings: HostSettings = facts.get("fleet_request") or {}
     accepted = accepted_ids(settings.get("accept"))
     if gaps(record) and ACCEPT_PARTIAL in accepted:
         record["partial_accepted"] = True

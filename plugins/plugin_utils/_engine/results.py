@@ -10,6 +10,7 @@ from collections import ChainMap
 from collections.abc import Sequence
 from typing import Final
 
+from ...module_utils._verdict import accepted_ids
 from .._node.full_backup import FINISHED
 from .._records import Facts, Finding, HostVars
 from .._records.change import (
@@ -30,7 +31,7 @@ from .._records.run import HostSettings
 from .._report.fold import is_large
 from .._report.status import FAILURES, stops
 from .hooks import is_lost_in_hooks
-from .outcome import acceptable_ids, accepted_ids, comparison
+from .outcome import acceptable_ids, comparison
 from .rollout import State, not_started
 from .waves import is_verified, nothing_to_do, state_of
 
@@ -174,7 +175,7 @@ def finished_backup(facts: Facts) -> FinishedBackup:
 
 def marked_findings(facts: Facts) -> list[MarkedFinding]:
     """Return the host's findings, each with the key accepted."""
-    settings: HostSettings = facts.get("fleet_wish") or {}
+    settings: HostSettings = facts.get("fleet_request") or {}
     accepted = accepted_ids(settings.get("accept"))
     findings: list[Finding] = facts.get("fleet_findings", [])
     marked: list[MarkedFinding] = []

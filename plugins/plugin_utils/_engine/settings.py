@@ -36,7 +36,7 @@ def requested(host: str, hostvars: HostVars) -> HostSettings:
     """Return the settings that the first play collected for a host."""
     if error := hostvars[host].get("fleet_settings_error"):
         raise FleetError(f"The settings of {host} are not valid: {error}")
-    collected: HostSettings | None = hostvars[host].get("fleet_wish")
+    collected: HostSettings | None = hostvars[host].get("fleet_request")
     if not collected:
         raise _not_collected(host)
     return collected

@@ -12,7 +12,6 @@ from difflib import get_close_matches
 from functools import cache
 from pathlib import Path
 
-from .._deprecated.facts import RELEASED_NAMES
 from .._node.fleet import Fleet, Run
 from .._products.registry import PRODUCTS, UTILITIES
 from .._steps.scope import Scope
@@ -86,7 +85,6 @@ def _documented() -> list[str]:
 def _used() -> set[str]:
     """Return every name in the roles, their steps and the playbooks, which includes their facts."""
     names = {"fleet_timeline", "fleet_status"}  # facts that no scope declares
-    names.update(RELEASED_NAMES.values())
     scopes: list[type[Scope]] = [Fleet, Run]
     scopes += [role.scope for role in (*PRODUCTS, *UTILITIES)]
     for scope in scopes:

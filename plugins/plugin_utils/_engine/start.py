@@ -93,7 +93,7 @@ def _read_input(result: RunStart, run: RunInfo, hostvars: HostVars, selection: H
 
 
 def _read_rollout(run_settings: RunSettings) -> None:
-    """Validate and convert the settings of the rollout policy. The released filter start may get none of them."""
+    """Validate and convert the settings of the rollout policy."""
     for name in ("canary", "wave_limit", "pause_after"):
         if str(run_settings.get(name)).startswith("-"):
             raise FleetError(f"fleet_{name} is {run_settings[name]}", "a whole number, 0 or more")

@@ -121,7 +121,7 @@ def _is_product_prepared(entry: str, fleet: Fleet) -> bool:
     if entry == "main":
         return False
     if entry in ("detect", "remote"):
-        return "fleet_wish" in fleet.variables
+        return "fleet_request" in fleet.variables
     if entry == "preflight":
         return bool(fleet.node)
     return bool(fleet.plan_node)
@@ -130,9 +130,9 @@ def _is_product_prepared(entry: str, fleet: Fleet) -> bool:
 def _is_engine_prepared(entry: str, fleet: Fleet) -> bool:
     if entry == "main":
         return False
-    if entry in ("spelling", "rewrite", "package"):
+    if entry in ("spelling", "rewrite"):
         return True
-    if entry in ("begin", "settings", "wish", "start", "validate", "ask", "status"):
+    if entry in ("begin", "settings", "start", "validate", "status"):
         return "fleet_path" in fleet.variables
     if entry in ("installer", "installable", "packages"):
         return "fleet_packages" in fleet.variables

@@ -35,7 +35,7 @@ def postponed(plan: PlanRecord, hostvars: HostVars) -> list[str]:
     """Return the nodes that an upgrade leaves to another run, and whose previous upgrade can be rolled back."""
     names = []
     for node in plan["nodes"]:
-        recovery: Recovery = hostvars[node["name"]].get("fleet_kept") or {}
+        recovery: Recovery = hostvars[node["name"]].get("fleet_recovery") or {}
         if node["state"] in ("later", "refused") and recovery.get("last"):
             names.append(node["name"])
     return names
@@ -61,7 +61,7 @@ def resumes_first(plan: PlanRecord, hostvars: HostVars) -> bool:
 def is_verified(facts: Facts) -> bool:
     """Return whether detection showed that the node serves, and no lock, hook or hold is outstanding."""
     node: NodeSummary = facts.get("fleet_node") or {}
-    recovery: Recovery = facts.get("fleet_kept") or {}
+    recovery: Recovery = facts.get("fleet_recovery") or {}
     if recovery.get("locked") or facts.get("fleet_hooks_pending") or facts.get("fleet_hold_state") == "due":
         return False
     return bool(node.get("verified"))
@@ -103,11 +103,6 @@ def state_of(facts: Facts) -> State:
     if outcome.get("status") == "waiting":
         return State.WAITING
     return State.SUCCEEDED if passes_gate(facts) else State.FAILED
-
-
-def batch_sizes(plan: PlanRecord) -> list[int]:
-    """Return the size of each wave, for a play with the serial keyword."""
-    return [len(wave) for wave in plan["waves"]]
 
 
 def to_undo(plan_node: PlanEntry) -> PlanEntry:

@@ -125,7 +125,7 @@ def _as_options(value: Any) -> dict[str, Any]:
 
 def target_version(facts: Mapping[str, Any]) -> str:
     """Return a host's target: the requested version, or that of its package."""
-    settings: HostSettings = facts["fleet_wish"]
+    settings: HostSettings = facts["fleet_request"]
     target = settings["target_version"]
     if target == FROM_PACKAGE:
         packages: NodePackages = facts["fleet_packages"]

@@ -31,10 +31,8 @@ def read_note(result: Slurped) -> dict[str, Any]:
     return json.loads(base64.b64decode(result["content"]))
 
 
-def open_entry(node: NodeInfo, role: str, slurped: Slurped | None = None) -> dict[str, Any]:
-    """Return what Fleet.record_open has stored for a role, or {}. The released filters pass it as a slurp result."""
-    if entry := read_note(slurped or {}):
-        return entry
+def open_entry(node: NodeInfo, role: str) -> dict[str, Any]:
+    """Return what Fleet.record_open has stored for a role, or {}."""
     entries = node["state"].get("open", {})
     return dict(entries.get(role, {}))
 

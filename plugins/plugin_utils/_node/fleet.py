@@ -89,7 +89,6 @@ class Run(Scope):
     backup_obstacle = Fact("")  # why no node will change, so that none needs its backup
     resumes_first = Fact(False)  # interrupted nodes go before the staging of other clusters
     queue = Fact[list[str]]()
-    batch_sizes = Fact[list[int]]()
     locked = Fact[list[str]]()
     attendance = Fact[dict[str, list[int]]]()  # the waves in which each node is staged, changed or checked
     watched = Fact[list[str]]([])  # the nodes of earlier runs whose health is checked

@@ -142,7 +142,7 @@ def role_record(facts: Facts) -> Facts:
 
 def recorded_change(facts: Facts) -> Facts:
     """Return the change that a rollback would undo, or {}."""
-    recovery: Recovery = facts.get("fleet_kept") or {}
+    recovery: Recovery = facts.get("fleet_recovery") or {}
     return recovery.get("unfinished") or recovery.get("last") or {}
 
 

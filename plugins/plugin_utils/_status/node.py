@@ -88,7 +88,7 @@ def node_status(facts: Facts, state: StateInfo, failure: Facts) -> Status:
     summary: NodeSummary = facts["fleet_node"]
     if state.get("unreachable"):  # even if it was detected before
         summary = {}
-    recovery: Recovery = facts["fleet_kept"]
+    recovery: Recovery = facts["fleet_recovery"]
     role = facts["fleet_role"]
     container: Container = facts.get("fleet_runtime") or {}
     inventory_error = BY_ROLE[role].inventory_error(facts) if summary else None
@@ -178,7 +178,7 @@ def _cluster(summary: NodeSummary, facts: Facts) -> str:
 
 def _with_acceptance(findings: list[Finding], facts: Facts) -> list[dict[str, Any]]:
     """Return the findings, each with whether its id is in fleet_accept."""
-    settings: HostSettings = facts.get("fleet_wish") or {}
+    settings: HostSettings = facts.get("fleet_request") or {}
     accepted = accepted_ids(settings.get("accept"))
     return [{**finding, "accepted": finding["id"] in accepted} for finding in findings]
 

@@ -19,7 +19,6 @@ from ansible.errors import AnsibleError
 from ...module_utils._errors import FleetError
 from .._ansible.bundles import PREFIX, Call
 from .._ansible.executor import Executor
-from .._deprecated.facts import RELEASED_NAMES
 from .._records import Facts, HostVars, Result
 from .._records.node import Slurped
 from .errors import CRASHED, reason, require_success, variable_error
@@ -115,9 +114,8 @@ class Host:
         return str(self.hostvars[self.name].get("ansible_host") or self.name)
 
     def set(self, **facts: Any) -> None:
-        """Set facts for the rest of this step, and for later tasks. A renamed fact also gets its released name."""
-        under_released_names = {RELEASED_NAMES[name]: facts[name] for name in facts if name in RELEASED_NAMES}
-        facts = plain({**facts, **under_released_names})
+        """Set facts for the rest of this step, and for later tasks."""
+        facts = plain(facts)
         self.facts.update(facts)
         self._modules.define(facts)
         self._rendered.cache.clear()  # a default may refer to a fact

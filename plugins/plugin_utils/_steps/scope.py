@@ -15,7 +15,6 @@ from typing import Any, ClassVar, Generic, TypeVar
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from ...module_utils._errors import FleetError
-from .._deprecated.facts import RELEASED_NAMES
 from .._records import Facts
 from .host import Host
 
@@ -68,8 +67,7 @@ class Setting(Generic[T]):
 
     def __get__(self, scope: Scope, owner: type[Scope]) -> T:
         name = self.name_in(owner)
-        released_name = RELEASED_NAMES.get(name, name)
-        value = scope.variables.get(released_name, self.default)
+        value = scope.variables.get(name, self.default)
         if value is REQUIRED:
             raise FleetError(scope.undefined.format(name))
         if value is self.default:  # which all instances of the scope share

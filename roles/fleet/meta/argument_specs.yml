@@ -463,16 +463,6 @@ argument_specs:
         description: The new version.
         type: str
       fleet_state_dir: *state_dir
-  together:
-    author: dbfleet contributors
-    short_description: Synchronize the nodes that change together
-    description:
-      - For path roles. Fails on all of these nodes unless each has reached O(fleet_step).
-    options:
-      fleet_step:
-        description: The step that every node must have recorded in C(fleet_steps).
-        type: str
-        required: true
   queue:
     author: dbfleet contributors
     short_description: Queue the waves if every node is ready (on the controller)
@@ -523,37 +513,6 @@ argument_specs:
         type: list
         elements: str
         default: []
-  package:
-    author: dbfleet contributors
-    short_description: Stage one package on a node (deprecated)
-    description:
-      - Deprecated. Use the entry point C(packages) or C(installer).
-      - Sets C(fleet_staged) to the result of M(dbfleet.upgrade.node_package). For an installer it holds only C(path).
-    options:
-      fleet_stage:
-        description: The package to stage.
-        type: dict
-        required: true
-        options:
-          name: {description: Package name., type: str, required: true}
-          package: {description: Same format as C(fleet_package). Empty to use C(sources)., type: dict, required: true}
-          version: {description: Required version., type: str, required: true}
-          sha256: {description: Required SHA-256. Empty for any., type: str, required: true}
-          sources: {description: Sources on the node. See M(dbfleet.upgrade.node_package)., type: list, elements: str, required: true}
-  copies:
-    author: dbfleet contributors
-    short_description: Clear a backup directory for a new attempt (deprecated)
-    description:
-      - Deprecated. Use M(dbfleet.upgrade.node_copies) with its option C(attempt).
-      - Renames the directory if an earlier attempt used it, and removes it otherwise.
-    options:
-      fleet_copies:
-        description: The backup directory to clear.
-        type: dict
-        required: true
-        options:
-          path: {description: Directory below the state directory., type: path, required: true}
-          attempt: {description: Number of the attempt in this run., type: int, required: true}
   status:
     author: dbfleet contributors
     short_description: Report the status of the nodes
@@ -588,18 +547,4 @@ argument_specs:
       - C(began) and C(ended) are Unix times, and C(age_seconds) is the time since the backup began, all by the node's clock.
       - C(members) lists the inventory names of the cluster, or of the single server.
       - C(hostname) is the machine that wrote the backup, and C(is_own) says whether that is this machine.
-    options: *options
-
-  wish:
-    author: dbfleet contributors
-    short_description: Collect a node's settings (deprecated)
-    description:
-      - Deprecated. Use the entry point C(settings).
-    options: *options
-
-  ask:
-    author: dbfleet contributors
-    short_description: Start a run (deprecated)
-    description:
-      - Deprecated. Use the entry point C(validate).
     options: *options

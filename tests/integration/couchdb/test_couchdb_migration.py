@@ -18,7 +18,6 @@ from couch_migration import Migration
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _verdict
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare import validation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.migrate import replication
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated import cloudant_to_new_cluster as deprecated
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster import (
     results,
 )
@@ -305,8 +304,6 @@ def test_a_merged_document_that_hides_the_migrated_one(old, new, migration):
     assert "hide the migrated revision (p0:0)" in migration.run("compare", "shop", "documents-there").objection
     new.delete(f"/shop/p0:0?rev={own}")
     assert migration.run("finish", "shop").status == "done" and new.get("/shop/p0:0") == old.get("/shop/p0:0")
-    result = migration.call("compare", databases=["shop"])
-    assert (deprecated.same(result, []), deprecated.same(result, ["documents-there"])) == ({}, {"shop": [5, 5]})
 
 
 def test_validation_by_user_does_not_stop_later_copies(old, new, migration, monkeypatch):

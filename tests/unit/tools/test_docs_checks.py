@@ -79,9 +79,9 @@ def test_options_render_as_markdown(checks):
 
 def test_the_mark_decides_where_a_module_is_listed(checks):
     modules = {"db_backup": {"short_description": "Back up"}, "db_lock": {"short_description": "(internal) Lock"}}
-    index, internal = checks.docs.index_page(modules, {}), checks.docs.internal_page(modules, ["old_filter"])
-    assert [name in index for name in (*modules, "old_filter")] == [True, False, False]
-    assert [name in internal for name in (*modules, "old_filter")] == [False, True, True]
+    index, internal = checks.docs.index_page(modules, {}), checks.docs.internal_page(modules)
+    assert [name in index for name in modules] == [True, False]
+    assert [name in internal for name in modules] == [False, True]
 
 
 def test_unmarked_modules(checks):
@@ -99,7 +99,12 @@ def test_unknown_markup(checks):
 def test_versions(checks, tmp_path, version, wrong):
     files = {"galaxy.yml": f"version: {version}", "changelogs/changelog.yaml": "releases: {0.9.0: {}}"}
     write(tmp_path, {**files, "tests/fixtures/released/a/interface.txt": "module old\n"})
-    found = checks.wrong_versions(tmp_path, {"old": {"version_added": "0.9.0"}, "new": {"version_added": "0.10.0"}})
+    modules = {
+        "old": {"short_description": "Old", "version_added": "0.9.0"},
+        "new": {"short_description": "New", "version_added": "0.10.0"},
+        "own": {"short_description": "(internal) Own", "version_added": "0.1.0"},
+    }
+    found = checks.wrong_versions(tmp_path, modules)
     assert [Path(problem.partition(":")[0]).stem for problem in found] == wrong
 
 

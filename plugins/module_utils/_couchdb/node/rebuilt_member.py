@@ -20,8 +20,6 @@ from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: 
 from ..api.api import url_path
 from .replicas import sequence
 
-Json = Dict[str, Any]
-
 INTERVAL = 0.2
 
 

@@ -34,7 +34,6 @@ def queue(fleet: Fleet) -> None:
     run = fleet.run
     run.locked = waves.locked(run.planned, fleet.host.hostvars)
     run.queue = []
-    run.batch_sizes = []
     run.attendance = {}
     run.watched = _rolled_back(fleet)
     if not run.planned:
@@ -45,7 +44,6 @@ def queue(fleet: Fleet) -> None:
         return
 
     run.queue = rollout.queue
-    run.batch_sizes = waves.batch_sizes(run.plan)
     attendance = rollout.attendance(absent={name for name in states if states[name] == State.NOT_READY})
     first_wave = min((min(attended) for attended in attendance.values()), default=1)
     for name in set(run.backed_up).intersection(rollout.postponed):
@@ -77,7 +75,7 @@ def _earlier_upgrade(facts: Facts) -> EarlierUpgrade:
     upgrade: EarlierUpgrade = facts.get("fleet_earlier_upgrade") or {}
     if not upgrade:
         return {}
-    was_left = facts["fleet_kept"].get("locked") or facts.get("fleet_hooks_pending")
+    was_left = facts["fleet_recovery"].get("locked") or facts.get("fleet_hooks_pending")
     if was_left or facts["fleet_outcome"].get("status") == "done":
         return {**upgrade, "ended": time.time()}
     return upgrade

@@ -62,7 +62,7 @@ def given_entries(fleet: Fleet) -> list[str]:
     hosts = fleet.run.selected_hosts
     hosts_by_entry: dict[str, set[str]] = {}
     for host in hosts:
-        settings: HostSettings = fleet.host.hostvars[host].get("fleet_wish") or {}
+        settings: HostSettings = fleet.host.hostvars[host].get("fleet_request") or {}
         for entry in settings.get("accept_entries", ()):
             hosts_by_entry.setdefault(entry, set()).add(host)
     entries = set()

@@ -38,13 +38,12 @@ class LbNode(Node):
     edited: Facts  # that result of haproxy_config_info
 
 
-def detected(info: NodeInfo, keepalived: Facts, mark: Slurped, running: str, valid: Facts) -> LbNode:
-    """Combine the results of node_info and haproxy_config_info (valid) with the out-of-service record (mark).
+def detected(info: NodeInfo, keepalived: Facts, running: str, valid: Facts) -> LbNode:
+    """Combine the results of node_info and haproxy_config_info (valid).
 
-    mark is a slurp result; if it has no content, the record comes from info. The node's version is that before an
-    unfinished change, or else the running one, or else the package's.
+    The node's version is that before an unfinished change, or else the running one, or else the package's.
     """
-    out_of_service = open_entry(info, "cloudant_lb", mark)
+    out_of_service = open_entry(info, "cloudant_lb")
     resume = _interrupted_change(info, out_of_service)
     if resume:
         version = resume["source"]
@@ -57,7 +56,7 @@ def detected(info: NodeInfo, keepalived: Facts, mark: Slurped, running: str, val
         "keepalived": keepalived["service"],
         "mark": out_of_service,
         "running": running,
-        "config_error": _config_error(valid),
+        "config_error": valid["error"],
         "edited": valid.get("edited", {}),
         "resume": resume,
         "version": version,
@@ -70,16 +69,6 @@ def _interrupted_change(info: NodeInfo, out_of_service: Facts) -> Change | None:
         return swap
     installation = cut_off(out_of_service.get("change") or {}, info["state"]["installation"])
     return cast(Change, installation) if installation else None
-
-
-def _config_error(result: Facts) -> str:
-    """Return why HAProxy does not accept its configuration, or ""."""
-    if "error" in result:  # a result of haproxy_config_info
-        return result["error"]
-    # A caller of the released filter may pass the result of a command instead.
-    if result.get("rc") == 0:
-        return ""
-    return last_line(result)
 
 
 def cloudant_version(result: Slurped) -> str:
@@ -109,18 +98,6 @@ def _command_line(info: NodeInfo) -> Sequence[str]:
         if process["pid"] == pid:
             return process["args"]
     return ()
-
-
-def last_line(result: Facts) -> str:
-    """Return a command's first alert, or else its last error line."""
-    output = result.get("stderr") or result.get("msg")
-    lines = [line.strip() for line in str(output or "").splitlines() if line.strip()]
-    if not lines:
-        return "it gave no reason"
-    for line in lines:
-        if "ALERT" in line:
-            return line
-    return lines[-1]
 
 
 def start_error(log: Facts, failure: Facts) -> str:

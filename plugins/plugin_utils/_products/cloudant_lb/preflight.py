@@ -31,9 +31,6 @@ from ..._versions import same
 from .detection import LbNode
 from .peers import BalancerState, holder_names, holders, serving, takeover_blocker
 
-CANDIDATE = "offer"
-"""The released key of the new package in the settings of upgrade_findings."""
-
 
 def resuming_balancers(names: Sequence[str], hostvars: HostVars) -> list[str]:
     """List the balancers whose interrupted change this run resumes first."""
@@ -60,7 +57,7 @@ def upgrade_findings(
         return missing
     if node["resume"]:
         return []
-    candidate: PackageInfo = settings[CANDIDATE]
+    candidate: PackageInfo = settings["candidate"]
     needs_upgrade = not is_current(node, target, candidate)
     if node["mark"]:  # an interrupted run left it out of service, so only the peers are checked
         if not needs_upgrade:

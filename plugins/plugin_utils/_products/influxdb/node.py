@@ -131,7 +131,6 @@ def add_server_info(node: InfluxNode, info: Facts | None, shards: Facts | None, 
         node["installed_over_raft"] = _installed_over_raft(node, old)
         if node["installed_over_raft"]:
             node["version"] = old
-    node["trap"] = node["installed_over_raft"]  # its released name
 
     if shards.get("formats"):
         node["shards"] = _shard_facts(shards, node["settings"]["data_dir"])

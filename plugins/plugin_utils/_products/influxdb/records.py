@@ -35,7 +35,6 @@ class InfluxNode(Server, total=False):
     meta_db: bool
     peers: list[str]  # the members in peers.json, which only 0.10 writes; see membership.py
     installed_over_raft: dict[str, str]  # installed and swap, if a newer version was installed over raft.db
-    trap: dict[str, str]  # its released name; deprecated
     reverted: list[Facts]  # the settings that a rollback by an earlier release undid
     backup_kind: str
     convert_shards: bool

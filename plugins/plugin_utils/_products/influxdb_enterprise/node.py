@@ -23,7 +23,7 @@ from ....module_utils._version_rules.influxdb_clustered import CLUSTER, ENTERPRI
 from ..._node.changes import open_entry, package_facts, recovery, revision_facts, swap_id, unfinished, unverified
 from ..._records import Facts
 from ..._records.change import Verification
-from ..._records.node import NodeSummary, Recovery, Slurped
+from ..._records.node import NodeSummary, Recovery
 from ..._records.packages import PackageInfo
 from ..._records.plan import PlanRecord
 from ..._toml import MARK, parse, slurp_text
@@ -109,10 +109,10 @@ def config_path(info: EnterpriseNode) -> str:
     return influxdb.config_path(info, CONFIGURATIONS[info["kind"]])
 
 
-def configured(info: EnterpriseNode, config: Facts, path: str, host: str, drain_marker: Slurped) -> EnterpriseNode:
+def configured(info: EnterpriseNode, config: Facts, path: str, host: str) -> EnterpriseNode:
     """Return the node with its effective settings.
 
-    config is the slurped configuration. drain_marker is a slurped marker, or {} for the one in the node's state.
+    config is the slurped configuration.
     In the result, installed is the full package version. version is the cluster product's number, or the old one during
     an interrupted swap.
     """
@@ -125,7 +125,7 @@ def configured(info: EnterpriseNode, config: Facts, path: str, host: str, drain_
         "settings": settings,
         "address": {"host": host, "port": settings["http"]["port"]},
         "resume": resume,
-        "out": open_entry(info, "influxdb_enterprise", drain_marker).get("balancers", []),
+        "out": open_entry(info, "influxdb_enterprise").get("balancers", []),
         "installed": installed,
         "version": resume["source"] if resume else number(installed),
     }

@@ -19,7 +19,6 @@ from ....module_utils._release import canonical
 from ....module_utils._version_rules.influxdb import SHARD_SPACES
 from ..._node.changes import open_entry, package_facts, recovery, swap_id, unfinished
 from ..._records import Facts
-from ..._records.change import Swap
 from ..._records.node import Change, Node, NodeInfo, NodeSummary, Recovery, Slurped
 from ..._records.packages import PackageInfo
 from ..._records.plan import PlanEntry
@@ -51,13 +50,13 @@ class LegacyNode(Node):
     api: Facts  # the reason and message of that failure
 
 
-def configured(info: NodeInfo, config: Facts, path: str, note: Slurped, hosts: Sequence[str]) -> LegacyNode:
+def configured(info: NodeInfo, config: Facts, path: str, hosts: Sequence[str]) -> LegacyNode:
     """Return node_info's result with the effective settings and any unfinished upgrade.
 
-    config is the slurped configuration. note is a slurped marker, or {} for the one in the node's state.
+    config is the slurped configuration.
     """
     resume = unfinished(info, SWAP_ID)
-    if marker := open_entry(info, "influxdb_legacy", note):
+    if marker := open_entry(info, "influxdb_legacy"):
         resume = {"id": marker["id"], "source": marker["source"], "target": marker["target"]}
     installed = canonical(info["package"].get("upstream") or "")
     node: LegacyNode = {
@@ -238,11 +237,6 @@ def cluster_of(name: str, hostvars: Facts, hosts: Sequence[str]) -> list[str]:
     own_cluster = cluster_by_host.get(name, name)
     members = [host for host in hosts if cluster_by_host[host] == own_cluster]
     return members or [name]
-
-
-def with_downtime(swap: Swap, stopped: float, now: float) -> Swap:
-    """Set the downtime from the stop until clients are admitted. stopped is 0 if unknown."""
-    return {**swap, "downtime": round(now - stopped, 2) if stopped else None}
 
 
 def is_08(version: str) -> bool:

@@ -199,23 +199,6 @@ def test_an_error_fails_the_task(monkeypatch: pytest.MonkeyPatch) -> None:
         influxdb_config.ActionModule.run(Node({}))
 
 
-@pytest.mark.parametrize(
-    ("check_mode", "existing", "validated"), [(False, "", True), (True, "", False), (True, MERGED, True)]
-)
-def test_validate_with_checks_the_file_once_it_is_written(check_mode, existing, validated):
-    node = Node({PATH: OLD.encode(), DEST: existing.encode()}, check_mode, new=Result(0, "", ""))
-    candidate = node.merge(dest=DEST, validate_with="/new/influxd")["candidate"]
-    assert candidate == {"dest": DEST, "sha256": hashlib.sha256(MERGED.encode()).hexdigest(), "validated": validated}
-    assert (f"/new/influxd config -config {DEST}" in node.commands[-1]) == validated
-    assert node.merge(validate_with="/new/influxd")["candidate"] is None
-
-
-@pytest.mark.parametrize("response", [Result(1, "", "bad [cluster]"), Result(0, "", "Deprecated [cluster]")])
-def test_validate_with_fails_on_errors_and_deprecated_settings(response):
-    with pytest.raises(FleetError, match=r"\[cluster\]"):
-        Node({PATH: OLD.encode()}, new=response).merge(dest=DEST, validate_with="/new/influxd")
-
-
 SAVED = "/backup/swap/files/0"
 BEFORE = PACKAGED.replace("[http]\n", "") + OLD
 EDITED = MERGED + "[coordinator]\n  max-select-point = 5\n"

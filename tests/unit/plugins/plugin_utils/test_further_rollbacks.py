@@ -52,7 +52,7 @@ def detected(directory, version, last, recorded="", unfinished=None, undo_change
         fleet_role="influxdb",
         fleet_target_version="",
         fleet_node={"version": version},
-        fleet_kept={"unfinished": unfinished, "last": last},
+        fleet_recovery={"unfinished": unfinished, "last": last},
         run={"fleet_run": {"direction": "rollback", **run}, "fleet_settings": {"report_dir": str(directory / "out")}},
     )
     earlier_runs.read_latest_upgrade(fleet)
@@ -109,7 +109,7 @@ def test_a_node_at_the_named_version_stays(tmp_path):
 def test_a_node_that_is_rolled_back_needs_no_backup(is_rolled_back, monkeypatch):
     monkeypatch.setattr(detection, "read_note", lambda _result: {"changes": [EARLIER["id"]]})
     facts = {
-        "fleet_wish": {"accept": [], "target_version": "", "cluster": "a", "rank": 0},
+        "fleet_request": {"accept": [], "target_version": "", "cluster": "a", "rank": 0},
         "fleet_node": {"version": "1.3.9", "cluster": "a"},
         "fleet_is_rolled_back": is_rolled_back,
     }

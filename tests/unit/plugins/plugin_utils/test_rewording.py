@@ -306,7 +306,7 @@ def test_the_compact_plan_shows_the_same_side_effects():
     facts = {
         "fleet_role": "influxdb_legacy",
         "fleet_node": {"version": "0.8.3"},
-        "fleet_wish": {"accept": [], "hooks": {}, "target_version": "0.8.8"},
+        "fleet_request": {"accept": [], "hooks": {}, "target_version": "0.8.8"},
     }
     [detected] = plan_nodes(["a"], {"a": facts}, "upgrade")
     effects = {key: [text.upper() for text in detected[key]] for key in ("footprint", "routine_footprint")}

@@ -16,7 +16,7 @@ from ...._node.state import node_state, record_state
 from ...._records import Facts, Result
 from ...cloudant_db.balancers import without_login
 from .. import detection, peers
-from ..preflight import CANDIDATE, resuming_balancers, upgrade_findings
+from ..preflight import resuming_balancers, upgrade_findings
 from ..scope import Balancer
 from .flavours import VERSION_FILE, flavour, node_info
 
@@ -39,7 +39,7 @@ def detect(lb: Balancer) -> None:
     running = flavour(lb).version(info)
     pid = info["node"]["service"]["pid"] or None
     validation = lb.host.call("haproxy_config_info", service=lb.service, program=lb.program, config=lb.config, pid=pid)
-    node = detection.detected(info["node"], keepalived=info["others"][0], mark={}, running=running, valid=validation)
+    node = detection.detected(info["node"], keepalived=info["others"][0], running=running, valid=validation)
     lb.node = node
 
     lb.candidate = fleet.packages["new"]
@@ -126,7 +126,7 @@ def _check_upgrade(lb: Balancer) -> None:
     responses = {"own": _response(lb, lb.url), "virtual": _response(lb, lb.virtual_url)}
     settings = {f"cloudant_lb_{name}": value for name, value in lb.endpoint.items()}
     settings["cloudant_lb_config"] = lb.config
-    settings[CANDIDATE] = lb.candidate
+    settings["candidate"] = lb.candidate
     resuming = resuming_balancers([state["name"] for state in lb.states], lb.host.hostvars)
     fleet.findings = upgrade_findings(node, fleet.target_version, settings, lb.states, responses, resuming)
     if not node["resume"] and not fleet.is_at_target(node["version"]):

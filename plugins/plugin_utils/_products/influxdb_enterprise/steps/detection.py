@@ -57,7 +57,7 @@ def inspect_node(db: ClusterNode) -> None:
     config = result["files"].get(path, {})
     if "content" not in config:  # node_info was asked only for the packaged paths
         config = db.host.read(path)
-    node = configured(info, config, path, db.address, drain_marker={})
+    node = configured(info, config, path, db.address)
     db.node = in_cluster(node, cluster={}, names=[db.host.name, db.address])
     fleet.unprotected_conffiles = result["node"]["unprotected_conffiles"]
 

@@ -38,7 +38,7 @@ def detect(db: InfluxLegacy) -> None:
     live_process.watch(fleet, result["node"])
     # Only hosts of this run count, so that preflight refuses a cluster that --limit splits.
     hosts = cluster_of(db.host.name, db.host.hostvars, db.variables["ansible_play_hosts_all"])
-    db.node = configured(result["node"], result["files"][path], path, {}, hosts)
+    db.node = configured(result["node"], result["files"][path], path, hosts)
     if db.node["settings"] is not None:
         query_server(db)
         db.ready_probe = ready(db.address, "", PROBE_SECONDS, db.ca_path)

@@ -75,7 +75,10 @@ def test_which_changes_need_the_controller_to_end(facts, in_upgrade, in_rollback
         (HOOKED | {"fleet_entered": True, "fleet_outcome": {"status": "held", "phase": "gate"}}, False),
         (HOOKED | {"fleet_found_hooks": True}, True),
         (SERVER | ended("done", fleet_found_hooks=True), None),
-        (SERVER | ended("failed", fleet_lock_lost="taken", fleet_wish={"hooks": {"before_node": "drain.yml"}}), True),
+        (
+            SERVER | ended("failed", fleet_lock_lost="taken", fleet_request={"hooks": {"before_node": "drain.yml"}}),
+            True,
+        ),
     ],
 )
 def test_a_node_is_back_only_with_evidence(facts, expected):

@@ -19,7 +19,7 @@ def settings(package, **more):
 
 
 def requests(package, **more):
-    return packages(["a"], {"a": {"fleet_wish": settings(package, **more)}}, "influxdb")
+    return packages(["a"], {"a": {"fleet_request": settings(package, **more)}}, "influxdb")
 
 
 def select(package, probe):

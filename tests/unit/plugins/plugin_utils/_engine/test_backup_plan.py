@@ -31,7 +31,7 @@ def backup(name, version=OLD, members="abc", hours=1, damage=(), **proof):
 def host(version, cluster="abc"):
     package = {"name": "couchdb", "version": NEW, "arch": "all", "sha256": "0" * 64, "size": 1}
     return {
-        "fleet_wish": {"target_version": NEW, "accept": [], "hooks": {}},
+        "fleet_request": {"target_version": NEW, "accept": [], "hooks": {}},
         "fleet_node": {
             "product": "couchdb",
             "version": version,
@@ -89,7 +89,7 @@ def test_a_part_of_a_cluster_relies_on_the_newest_whole_backup_of_its_version(fi
     assert without.severities == {"b": "error", "c": "error"}
 
 
-@pytest.mark.parametrize("sign", [{"fleet_kept": UNFINISHED}, {"fleet_found_out": True}])
+@pytest.mark.parametrize("sign", [{"fleet_recovery": UNFINISHED}, {"fleet_found_out": True}])
 def test_an_interrupted_member_neither_waits_for_a_backup_nor_is_refused(sign):
     run = Decided(a={**surveyed(), **sign}, b=surveyed(error=NO_SPACE), c=surveyed())
     assert (run.plan.verdict, run.written, set(run.severities.values())) == ("go", [], {"warning"})
@@ -161,7 +161,7 @@ def test_an_earlier_backup_is_named_with_its_age_and_its_unchecked_members():
 
 
 def accepting(facts, *ids):
-    return {**facts, "fleet_wish": {**facts["fleet_wish"], "accept": list(ids)}}
+    return {**facts, "fleet_request": {**facts["fleet_request"], "accept": list(ids)}}
 
 
 @pytest.mark.parametrize(("hours", "verdict"), [(23, "go"), (25, "refused")])
@@ -174,7 +174,7 @@ def test_relying_on_an_old_backup_is_a_decision(hours, verdict):
 
 @pytest.mark.parametrize(
     "first",
-    [{**surveyed("ab"), "fleet_kept": UNFINISHED}, {**surveyed("ab"), "fleet_found_out": True}, host(NEW, "ab")],
+    [{**surveyed("ab"), "fleet_recovery": UNFINISHED}, {**surveyed("ab"), "fleet_found_out": True}, host(NEW, "ab")],
     ids=["unfinished", "drained", "changed"],
 )
 def test_an_upgrade_that_has_begun_goes_on_with_any_backup(first):

@@ -28,7 +28,7 @@ def lose_connection(_arguments):
         ({}, None),
         ({"fleet_swap": {}}, "It broke."),
         ({"fleet_rollback": "manual"}, "It broke."),
-        ({"fleet_safe_state": "It stays.", "fleet_standing": "It stays."}, "It broke. It stays."),
+        ({"fleet_safe_state": "It stays."}, "It broke. It stays."),
     ],
 )
 def test_only_a_changed_node_that_is_not_safe_is_left_to_the_automatic_rollback(facts, reason):
@@ -66,7 +66,6 @@ def connected(probe, path="influxdb", **results):
         fleet_target_version="1.4.3",
         fleet_state_dir="/a b",
         fleet_request=request,
-        fleet_wish=request,
     )
     inspection.connect(fleet)
     return fleet, modules

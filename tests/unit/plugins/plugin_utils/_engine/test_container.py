@@ -213,7 +213,7 @@ def test_the_plan_and_the_report_name_the_image():
 def test_the_plan_counts_the_space_for_the_old_image():
     facts = {
         "fleet_role": "influxdb",
-        "fleet_wish": {"accept": [], "target_version": "1.12.4"},
+        "fleet_request": {"accept": [], "target_version": "1.12.4"},
         "fleet_runtime": {"unsaved_bytes": 300},
     }
     assert _plan_node("a", facts, "upgrade")["disk"]["needed"] == 300

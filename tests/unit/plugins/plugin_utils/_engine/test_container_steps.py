@@ -40,10 +40,10 @@ def checked(monkeypatch, runtime, written="/srv", step=container.check, **variab
     [
         ({}, ["blocker"]),
         ({"fleet_target_version": "1.8.10"}, ["warning"]),
-        ({"fleet_kept": {"unfinished": CHANGE}}, []),
-        ({"direction": "rollback", "fleet_kept": {"last": CHANGE}}, ["blocker"]),
+        ({"fleet_recovery": {"unfinished": CHANGE}}, []),
+        ({"direction": "rollback", "fleet_recovery": {"last": CHANGE}}, ["blocker"]),
         ({"direction": "rollback"}, ["warning"]),
-        ({"direction": "recover", "fleet_kept": {"last": CHANGE}}, ["warning"]),
+        ({"direction": "recover", "fleet_recovery": {"last": CHANGE}}, ["warning"]),
         ({"direction": "status"}, []),
     ],
 )
@@ -68,7 +68,7 @@ def test_data_outside_a_mount_hides_its_symptoms_if_it_stops_the_run(monkeypatch
         ({"fleet_target_version": "1.8.10"}, "warning"),
         ({"fleet_found_out": True}, "warning"),
         ({"fleet_found_hooks": True}, "warning"),
-        ({"direction": "rollback", "fleet_kept": {"last": CHANGE}}, "warning"),
+        ({"direction": "rollback", "fleet_recovery": {"last": CHANGE}}, "warning"),
         ({"direction": "status"}, "warning"),
     ],
 )

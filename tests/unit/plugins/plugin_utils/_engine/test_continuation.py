@@ -40,7 +40,7 @@ def opened(monkeypatch, age, canary, deadline=0, **facts):
         "fleet_planned": ["b"],
     }
     others = {
-        "canary": {"fleet_earlier_upgrade": upgrade(NOW - age), "fleet_kept": {}, "fleet_outcome": {}, **canary},
+        "canary": {"fleet_earlier_upgrade": upgrade(NOW - age), "fleet_recovery": {}, "fleet_outcome": {}, **canary},
         "b": {"fleet_ready": True, **facts},
     }
     fleet, _modules = scripted(Fleet, {}, run=run, others=others, fleet_wave=1, ansible_forks=5)
@@ -55,7 +55,7 @@ def opened(monkeypatch, age, canary, deadline=0, **facts):
         (100, {}, 500),
         (900, {}, 0),
         (-900, {}, 600),
-        (900, {"fleet_kept": {"locked": True}}, 600),
+        (900, {"fleet_recovery": {"locked": True}}, 600),
         (900, {"fleet_hooks_pending": True}, 600),
     ],
 )

@@ -40,7 +40,7 @@ def checked(directory, version, source="", health=None, role="influxdb", **varia
         fleet_role=role,
         fleet_target_version="1.4.3",
         fleet_node={"version": version, "package": {"sha256": "sha"}},
-        fleet_kept={"last": last},
+        fleet_recovery={"last": last},
         **variables,
     )
     earlier_runs.check(fleet)

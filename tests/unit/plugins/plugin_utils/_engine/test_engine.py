@@ -9,7 +9,6 @@ from typing import Any
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated import waves as released_waves
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import (
     detection,
     packages,
@@ -82,7 +81,7 @@ def test_reason_is_the_sentence_that_matters(result: dict[str, Any], expected: s
 def wish(run: dict[str, Any] | None = None, **of_node: Any) -> dict[str, Any]:
     """Return the facts of a host with requested settings."""
     defaults = {"target_version": "1.4.3", "package": {"file": "x.deb"}, "rollback_package": {}, "accept": []}
-    return {"fleet_wish": {**defaults, **of_node, "run": {"canary": 0, "report_dir": "/r", **(run or {})}}}
+    return {"fleet_request": {**defaults, **of_node, "run": {"canary": 0, "report_dir": "/r", **(run or {})}}}
 
 
 def test_a_node_that_could_not_be_looked_at_has_a_finding() -> None:
@@ -131,7 +130,7 @@ def test_the_target_defaults_to_the_version_of_a_package_file():
     facts = {**wish(package="x.deb", target_version="from-package"), "fleet_packages": {"new": {"version": "1.8.10"}}}
     assert packages.packages(["a"], {"a": facts}, "auto") == [{"package": {"file": "x.deb"}, "version": ""}]
     assert detection.plan_nodes(["a"], {"a": facts})[0]["target_version"] == "1.8.10"
-    facts["fleet_wish"]["package"] = {"repository": "influxdb"}
+    facts["fleet_request"]["package"] = {"repository": "influxdb"}
     with pytest.raises(FleetError, match="fleet_target_version is not set"):
         packages.packages(["a"], {"a": facts}, "auto")
 
@@ -144,7 +143,7 @@ def test_each_node_gets_the_package_of_its_kind() -> None:
     read = [{"item": one, "path": one["package"]["file"]} for one in packages.packages(["a"], hostvars, "influxdb")]
     assert [one["item"]["package"]["file"] for one in read] == ["x.deb", "x.rpm", "old.deb"]
     for told, name in [("machine=1:2\n", "x.deb"), ("machine=1:2\npackages=rpm\nlocked\n", "x.rpm")]:
-        found = sources.packages_of(read, hostvars["a"]["fleet_wish"], told)
+        found = sources.packages_of(read, hostvars["a"]["fleet_request"], told)
         assert found == {"new": {"path": name}, "old": {"path": "old.deb"}}
 
 
@@ -152,9 +151,9 @@ def test_a_node_without_a_package_of_its_kind_is_named() -> None:
     hostvars = {"a": wish(package={"deb": {"file": "x.deb"}}, rollback_package={})}
     read = [{"item": one} for one in packages.packages(["a"], hostvars, "influxdb")]
     with pytest.raises(FleetError, match="fleet_package has no rpm package"):
-        sources.packages_of(read, hostvars["a"]["fleet_wish"], "machine=1:2\npackages=rpm\n")
+        sources.packages_of(read, hostvars["a"]["fleet_request"], "machine=1:2\npackages=rpm\n")
     for some, told in [([], "machine=1:2\npackages=rpm\n"), (read, "")]:
-        assert sources.packages_of(some, hostvars["a"]["fleet_wish"], told) == {"new": {}, "old": {}}
+        assert sources.packages_of(some, hostvars["a"]["fleet_request"], told) == {"new": {}, "old": {}}
 
 
 def test_a_path_that_moves_data_needs_no_package_and_finds_its_target() -> None:
@@ -213,7 +212,7 @@ def test_the_planner_gets_what_is_wanted_of_a_node_and_what_can_be_undone() -> N
         **wish(target_version=1.4),
         "fleet_role": "influxdb",
         "fleet_node": {"product": "influxdb", "package": {"name": "influxdb"}},
-        "fleet_kept": {"unfinished": None, "last": last, "locked": False},
+        "fleet_recovery": {"unfinished": None, "last": last, "locked": False},
     }
     node = detection.plan_nodes(["a"], {"a": facts})[0]
     assert (node["target_version"], node["package"], node["role"]) == ("1.4", {"name": "influxdb"}, "influxdb")
@@ -230,16 +229,11 @@ def test_a_change_that_is_finished_is_not_turned_round() -> None:
     assert waves.to_undo(forth) == forth
 
 
-def test_the_queue_lists_the_waves_in_order() -> None:
-    assert released_waves.queue(PLAN) == ["a1", "b1", "a2"]
-    assert waves.batch_sizes(PLAN) == [2, 1]
-
-
 @pytest.mark.parametrize(
     ("verified", "locked", "left"), [(False, False, True), (True, True, True), (True, False, False)]
 )
 def test_nodes_of_this_run_are_those_to_upgrade_verify_or_unlock(verified: bool, locked: bool, left: bool) -> None:
-    facts = {"fleet_node": {"verified": verified}, "fleet_kept": {"locked": locked}}
+    facts = {"fleet_node": {"verified": verified}, "fleet_recovery": {"locked": locked}}
     assert waves.planned(PLAN, dict.fromkeys(["a1", "a2", "b1", "c1"], facts)) == ["a1", "a2", "b1", *["c1"] * left]
     outcome = results.report_nodes(["c1"], {"c1": facts}, PLAN)[0].get("outcome", {})
     assert outcome.get("status") == (None if left else "nothing")
@@ -263,26 +257,6 @@ def test_lagging_nodes_are_named() -> None:
     hostvars = {"db1": {"fleet_steps": ["backed up", "stopped"]}, "db2": {"fleet_steps": ["backed up"]}}
     assert gates.behind(["db1", "db2"], hostvars, "stopped") == ["db2"]
     assert gates.behind(["db1", "db2"], hostvars, "backed up") == []
-
-
-@pytest.mark.parametrize(
-    ("status", "holds"),
-    [("done", False), ("nothing", False), ("failed", True), ("rolled_back", True), ("held", True), (None, True)],
-)
-def test_only_positive_evidence_lets_the_next_node_start(status: str | None, holds: bool) -> None:
-    facts = (
-        {"fleet_outcome": {"status": status}, "fleet_fingerprint": {"before": {"n": 1}, "after": {"n": 1}}}
-        if status
-        else {}
-    )
-    outcome = released_waves.held({"after": ["a1"]}, {"a1": facts})
-    assert outcome.get("status") == ("held" if holds else None)
-    assert ("because a1 did not finish successfully" in outcome.get("reason", "")) == holds
-
-
-def test_a_host_is_ready_only_with_positive_evidence() -> None:
-    facts = {"a": {"fleet_ready": True}, "b": {"fleet_ready": True, "fleet_hooks_failed": ["always"]}, "c": {}}
-    assert released_waves.not_ready(list(facts), facts) == ["b", "c"]
 
 
 def test_a_lock_counts_where_it_was_had() -> None:

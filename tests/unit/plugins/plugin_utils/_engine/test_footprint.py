@@ -20,7 +20,7 @@ NODE = {"service": {"name": "influxdb"}, "config_path": "/etc/own.conf", "settin
 FACTS = {
     "fleet_role": "influxdb",
     "fleet_node": {"version": "1.8.10"},
-    "fleet_wish": {"target_version": "1.12.4"},
+    "fleet_request": {"target_version": "1.12.4"},
     "fleet_packages": {"old": {"path": "old.deb"}},
     "influxdb_node": NODE,
     "fleet_config": {"diff": ""},
@@ -46,7 +46,7 @@ def test_an_item_is_listed_only_where_it_applies(facts, words):
 
 
 def with_last_change(role, source, **facts):
-    return {**FACTS, "fleet_role": role, "fleet_kept": {"unfinished": None, "last": {"source": source}}, **facts}
+    return {**FACTS, "fleet_role": role, "fleet_recovery": {"unfinished": None, "last": {"source": source}}, **facts}
 
 
 @pytest.mark.parametrize(
@@ -140,7 +140,7 @@ def test_what_every_plan_has_takes_one_line_and_stays_whole_in_the_report():
 def test_the_rollback_of_a_container_announces_the_edit_of_its_definition():
     container = {"edits": [], "selection": {"name": "db", "root": "/run/db", "files": ["/srv/compose.yml"]}}
     last = {"id": "influxdb-1.8.10-1.12.4", "source": "1.8.10", "target": "1.12.4"}
-    facts = {**FACTS, "fleet_runtime": container, "fleet_kept": {"last": last}}
+    facts = {**FACTS, "fleet_runtime": container, "fleet_recovery": {"last": last}}
     assert "Edits the image in /srv/compose.yml" in footprint(facts, "rollback")
 
 
@@ -162,7 +162,7 @@ def test_the_console_says_when_stored_tokens_become_hashes(source, target, confi
         **FACTS,
         "fleet_role": "influxdb2",
         "fleet_node": {"version": source},
-        "fleet_wish": {"target_version": target},
+        "fleet_request": {"target_version": target},
         "influxdb2_node": {"use_hashed_tokens": configured},
     }
     on_console = [line for line in footprint(facts) if not isinstance(line, Routine)]

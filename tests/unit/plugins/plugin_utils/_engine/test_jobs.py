@@ -16,7 +16,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model impo
 
 FIXTURES = Path(__file__).parents[4] / "fixtures" / "report"
 HOSTS = {
-    name: {"fleet_cluster": name[0], "fleet_wish": {"cluster_members": []}} for name in ("a1", "b1", "a2", "c1", "a3")
+    name: {"fleet_cluster": name[0], "fleet_request": {"cluster_members": []}}
+    for name in ("a1", "b1", "a2", "c1", "a3")
 }
 
 

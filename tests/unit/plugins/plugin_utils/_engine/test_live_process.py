@@ -60,7 +60,11 @@ def test_only_a_process_that_has_ended_costs_a_module(output, expected):
 
 @pytest.mark.parametrize(
     "variables",
-    [{"direction": "rollback"}, {"fleet_kept": {"unfinished": {"id": "x"}}}, {"fleet_accept": ["server-interrupted"]}],
+    [
+        {"direction": "rollback"},
+        {"fleet_recovery": {"unfinished": {"id": "x"}}},
+        {"fleet_accept": ["server-interrupted"]},
+    ],
 )
 def test_a_crashing_server_can_be_replaced(variables):
     fleet, _modules = watching(**variables)
@@ -90,7 +94,7 @@ def test_a_failed_phase_names_the_process_unless_the_run_stopped_it(expects_rest
 
 
 def test_the_process_that_a_hook_leaves_is_watched():
-    fleet, _modules = watching(fleet_hook="before_node", fleet_wish={"hooks": {"before_node": "x"}})
+    fleet, _modules = watching(fleet_hook="before_node", fleet_request={"hooks": {"before_node": "x"}})
     change.record_hook(fleet)
     assert (fleet.live_process["pid"], ids(fleet)) == (8, [])
 
@@ -112,7 +116,7 @@ def test_a_waiting_node_is_refused_only_if_it_stays_down(successors, machine, se
 
 
 def test_the_status_begins_with_it_also_after_a_failed_detection():
-    fleet, _modules = watching(direction="status", fleet_node={}, fleet_kept={}, fleet_role="influxdb")
+    fleet, _modules = watching(direction="status", fleet_node={}, fleet_recovery={}, fleet_role="influxdb")
     record_status(fleet)
     assert fleet.variables["fleet_status"]["drift"][0]["id"] == "server-interrupted"
 

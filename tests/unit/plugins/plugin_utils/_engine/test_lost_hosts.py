@@ -20,7 +20,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.
 @pytest.mark.parametrize(("status", "is_reachable"), [("started", False), ("ok", True), ("failed", True)])
 def test_a_preflight_that_has_not_ended_is_no_pass(status, is_reachable):
     facts = {
-        "fleet_wish": {"accept": [], "target_version": "1.4.3", "cluster": "a", "rank": 0},
+        "fleet_request": {"accept": [], "target_version": "1.4.3", "cluster": "a", "rank": 0},
         "fleet_node": {"product": "influxdb", "version": "1.3.9"},
         "fleet_timeline": [{"phase": "preflight", "status": status}],
     }

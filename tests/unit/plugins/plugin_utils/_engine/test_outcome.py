@@ -36,7 +36,7 @@ def host(record, status="done", accept=(), **facts):
     usual = {
         "fingerprint": record,
         "outcome": {"status": status, "phase": "verify"},
-        "wish": {"accept": accept},
+        "request": {"accept": accept},
         "plan_node": {"one_way": False},
         "phase_entered": "verify",
     }

@@ -11,7 +11,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
 RESULTS = {"node_journal": {"package_lock": "apt-get"}, "node_hold": {"failed": True, "msg": "still locked"}}
-NODE = {"fleet_plan_node": {"from": "1", "to": "2", "one_way": False}, "fleet_wish": {"hooks": {"before_node": "f"}}}
+NODE = {"fleet_plan_node": {"from": "1", "to": "2", "one_way": False}, "fleet_request": {"hooks": {"before_node": "f"}}}
 
 
 @pytest.mark.parametrize(

@@ -51,7 +51,7 @@ def test_an_unmet_need_is_a_blocker(role, direction, target, is_sound, checks):
         fleet_target_version=target,
         fleet_node={"version": "1.8.10"},
         fleet_state={"is_sound": is_sound},
-        fleet_kept={"last": {"id": "x"}},
+        fleet_recovery={"last": {"id": "x"}},
         **{f"{role}_node": NODE},
     )
     check_start(fleet)
@@ -62,7 +62,7 @@ def test_an_unmet_need_is_a_blocker(role, direction, target, is_sound, checks):
 
 @pytest.mark.parametrize(("locked", "expected"), [(False, ["restart-fails"]), (True, [])])
 def test_status_tries_a_start_of_1_x_unless_a_run_is_under_way(locked, expected):
-    facts = {"influxdb_node": NODE, "fleet_state": {"is_sound": True}, "fleet_kept": {"locked": locked}}
+    facts = {"influxdb_node": NODE, "fleet_state": {"is_sound": True}, "fleet_recovery": {"locked": locked}}
     db, _modules = scripted(InfluxDB, {"influxdb_rehearsal": {"problem": "no types.db"}}, direction="status", **facts)
     predict_restart(db)
     assert [one["id"] for one in db.fleet.findings] == expected
@@ -82,7 +82,7 @@ def probed(role, direction="upgrade", node=None, **facts):
         "fleet_target_version": "1.12.4",
         "fleet_node": {"version": "1.8.10", "product": "any"},
         "fleet_state": {"is_sound": True},
-        "fleet_kept": {"last": {"id": "x"}},
+        "fleet_recovery": {"last": {"id": "x"}},
         f"{role}_node": {**NODE, "server": {"version": "1.8.10"}, **(node or {})},
         "cloudant_db_local_address": address,
         "cloudant_lb_ready_probe": {"url": "https://10.0.0.1:1/_up"},

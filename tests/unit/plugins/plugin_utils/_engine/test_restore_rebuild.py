@@ -65,7 +65,7 @@ class Rebuilt:
     def run(self, selected=("a",), check_mode=False, **settings):
         """Return the cause of a failure, or else the status."""
         run = {
-            "fleet_asked_hosts": list(selected),
+            "fleet_selected_hosts": list(selected),
             "fleet_settings": {"plan_only": False},
             "fleet_start": {"peers": {}},
         }

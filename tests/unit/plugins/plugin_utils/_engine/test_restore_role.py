@@ -107,7 +107,7 @@ class Cluster:
         """Return each selected node's cause of failure, or else its status."""
         selected = HOSTS if selected is None else selected
         inventory = HOSTS if inventory is None else inventory
-        run = {"fleet_asked_hosts": selected, "fleet_settings": {"plan_only": False}}
+        run = {"fleet_selected_hosts": selected, "fleet_settings": {"plan_only": False}}
         others = {name: {"fleet_cluster": "east"} for name in inventory}
         settings = {"fleet_accept": ["restore-replaces"], "groups": {"all": inventory}, **settings}
         run["fleet_start"] = {"peers": {}}

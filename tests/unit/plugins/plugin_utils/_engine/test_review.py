@@ -40,7 +40,7 @@ def bound(saved, accept):
         "fleet_input_error": "",
         "fleet_settings": {"plan": "artifact"},
         "fleet_start": {"job": "other"},
-        "fleet_asked_hosts": ["a"],
+        "fleet_selected_hosts": ["a"],
     }
     fleet, _modules = scripted(
         Fleet, run=run, fleet_path="auto", fleet_accept=accept, fleet_artifact_0={}, fleet_artifact_1=saved
@@ -72,9 +72,9 @@ def test_a_slice_of_awx_does_not_know_the_other_hosts():
 
 
 def test_a_host_variable_is_not_widened_to_the_fleet():
-    others = {"b": {"fleet_wish": {"accept_entries": ["x", "y"]}}}
+    others = {"b": {"fleet_request": {"accept_entries": ["x", "y"]}}}
     fleet, _modules = scripted(
-        Fleet, run={"fleet_asked_hosts": ["a", "b"]}, others=others, fleet_wish={"accept_entries": ["x"]}
+        Fleet, run={"fleet_selected_hosts": ["a", "b"]}, others=others, fleet_request={"accept_entries": ["x"]}
     )
     assert review.given_entries(fleet) == ["x", "y@b"]
 
@@ -142,7 +142,7 @@ def test_verification_does_not_get_an_id_that_was_for_another_node():
 def node_with_hook(hook, file):
     """Return the planner's input for a host as the step connect leaves it."""
     facts = {
-        "fleet_wish": {"target_version": "1.4.3", "accept": [], "hooks": {hook: file.name}},
+        "fleet_request": {"target_version": "1.4.3", "accept": [], "hooks": {hook: file.name}},
         "fleet_node": {"product": "influxdb", "version": "1.3.9", "arch": "amd64", "package_manager": "dpkg"},
     }
     if hook == "preflight":

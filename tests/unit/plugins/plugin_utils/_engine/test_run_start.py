@@ -33,7 +33,7 @@ def started(direction="upgrade", selection=None, settings=None, **request):
         "target_version": "1.4.3",
         **request,
     }
-    hostvars = {name: {"fleet_wish": request, "fleet_cluster": name} for name in "ab"}
+    hostvars = {name: {"fleet_request": request, "fleet_cluster": name} for name in "ab"}
     run = {"path": "influxdb", "direction": direction, "started": 1000.0}
     return start(run, hostvars, {**SELECTION, **(selection or {})})
 
@@ -92,7 +92,7 @@ def test_bad_input_is_returned_with_a_directory_for_the_report(arguments, error,
 )
 def test_the_package_the_plan_and_the_steps_get_a_version_without_its_v(given, version):
     assert started(target_version=given)["packages"][0]["version"] == version
-    assert target_version({"fleet_wish": {"target_version": given}}) == version
+    assert target_version({"fleet_request": {"target_version": given}}) == version
     variables = {"inventory_hostname": "a", "hostvars": {}, "fleet_target_version": given}
     assert Fleet(Host(variables, lambda value: value, None, False)).requested_version == version
 

@@ -68,7 +68,7 @@ def test_hooks_stay_pending_for_the_next_run_after_a_failure(status, failed, pen
 )
 def test_a_preview_or_a_refused_plan_changes_no_node(verdict, plan_only, check_mode, planned):
     settings = {**dict.fromkeys(RunSettings.__annotations__, ""), "plan_only": plan_only}
-    run = {"fleet_settings": settings, "fleet_asked_hosts": []}
+    run = {"fleet_settings": settings, "fleet_selected_hosts": []}
     results = {"fleet_plan": {"verdict": verdict, "plan": PLAN}}
     fleet, _modules = node(results, run=run, check_mode=check_mode, fleet_path="auto")
     controller.plan(fleet)
@@ -148,7 +148,7 @@ def test_a_node_that_another_run_has_changed_since_its_inspection_is_refused():
         ("upgrade", "upgrade", {}, ["2"], "1"),
         ("rollback", "upgrade", {}, [None], "2"),
         ("upgrade", "nothing", {}, [], "1"),
-        ("upgrade", "nothing", {"fleet_kept": {"locked": True}}, ["2"], "1"),
+        ("upgrade", "nothing", {"fleet_recovery": {"locked": True}}, ["2"], "1"),
         ("upgrade", "nothing", {"fleet_hooks_pending": True}, ["2"], "1"),
     ],
 )
@@ -216,7 +216,7 @@ def test_peers_are_sought_among_all_hosts_if_the_selection_leaves_the_group(grou
 )
 def test_a_failed_staging_is_journaled_only_on_an_idle_node_of_this_run(lock, unfinished, is_written):
     failed = {"ansible_failed_result": {"msg": "Broken"}, "ansible_failed_task": {"name": "Stage"}}
-    fleet, modules = node(fleet_lock=lock, fleet_kept={"unfinished": unfinished}, **failed)
+    fleet, modules = node(fleet_lock=lock, fleet_recovery={"unfinished": unfinished}, **failed)
     stage.record_stage_failure(fleet)
     assert [call.get("write", True) for call in modules.arguments("node_journal")] == [is_written]
 

@@ -274,7 +274,7 @@ def test_a_package_ignores_the_container_of_the_server_beside_it():
 
 
 def test_a_backup_fails_unless_every_server_of_the_host_has_one():
-    fleet = host("backup", {}, run={"fleet_asked_hosts": ["a"]})
+    fleet = host("backup", {}, run={"fleet_selected_hosts": ["a"]})
     fleet.outcome = {"status": "done"}
     selection.Servers(fleet.host).results = [{"outcome": {"status": "failed"}}, {"outcome": fleet.outcome}]
     with pytest.raises(FleetError):

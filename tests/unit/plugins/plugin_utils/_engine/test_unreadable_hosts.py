@@ -33,7 +33,7 @@ class Inventory(dict):
 
 
 def hostvars(cluster="one", members=(), b="one"):
-    own = {"fleet_cluster": cluster, "fleet_wish": {"cluster_members": list(members)}}
+    own = {"fleet_cluster": cluster, "fleet_request": {"cluster_members": list(members)}}
     return LazyHosts(Inventory(a=own, b={"fleet_cluster": b}, vaulted={}), dict)
 
 

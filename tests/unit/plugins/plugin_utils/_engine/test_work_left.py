@@ -25,7 +25,7 @@ CHANGE = {"id": "influxdb-1.3.9-1.4.3", "since": 1}
 )
 def test_a_node_that_already_runs_its_target(unverified_changes, past, is_named):
     facts = {
-        "fleet_wish": {"accept": [], "target_version": "1.4.3", "cluster": "a", "rank": 0},
+        "fleet_request": {"accept": [], "target_version": "1.4.3", "cluster": "a", "rank": 0},
         "fleet_role": "influxdb",
         "fleet_node": {"product": "influxdb", "version": "1.4.3"},
         "influxdb_node": {"state": {"unproved": unverified_changes}},

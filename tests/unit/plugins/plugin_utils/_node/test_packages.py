@@ -24,6 +24,6 @@ def test_an_upgrade_preserves_the_rotation_that_its_package_lacks(monkeypatch):
 @pytest.mark.parametrize(("recovery", "subjects"), [({}, [["/start.sh"]]), ({"unfinished": {"id": "db-1-2"}}, [])])
 def test_an_edited_script_blocks_a_rollback_that_has_not_begun(recovery, subjects):
     results = {"node_package": {**STAGED, "overwritten": ["/start.sh"]}}
-    fleet, _modules = scripted(Fleet, results, direction="rollback", fleet_plan_node=PLANNED, fleet_kept=recovery)
+    fleet, _modules = scripted(Fleet, results, direction="rollback", fleet_plan_node=PLANNED, fleet_recovery=recovery)
     packages.locate_rollback_package(fleet, "db", "db")
     assert [finding["subjects"] for finding in fleet.findings] == subjects

@@ -53,7 +53,7 @@ def upgraded(installed, running, **more):
 def detected(node, direction, target="", **variables):
     results = {name: {} for name in ("slurp", "node_journal", "node_record", "node_package")}
     summary = {"product": "influxdb", "version": node["package"]["upstream"], "verified": True}
-    known = {"fleet_node": summary, "fleet_kept": {"last": None}, "fleet_role": "influxdb", "influxdb_node": node}
+    known = {"fleet_node": summary, "fleet_recovery": {"last": None}, "fleet_role": "influxdb", "influxdb_node": node}
     fleet, modules = scripted(Fleet, results, direction=direction, fleet_target_version=target, **known, **variables)
     record_state(fleet, node_state(node, ["influxdb"], api_answer(node)))
     return fleet, modules
@@ -172,7 +172,7 @@ def test_status(node, survives, failures, text):
     assert (found["survives_restart"], objections(found)) == (survives, failures.split())
     assert text in table([found])
     assert ("remove" in table([found]), bool(found["route_note"])) == (False, found["state"] == "consistent")
-    accepted = node_status({**fleet.variables, "fleet_wish": {"accept": failures.split()}}, {"staged": []}, {})
+    accepted = node_status({**fleet.variables, "fleet_request": {"accept": failures.split()}}, {"staged": []}, {})
     assert objections(accepted) == [one for one in failures.split() if one == found["health"]]
 
 

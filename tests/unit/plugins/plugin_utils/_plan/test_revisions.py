@@ -103,4 +103,4 @@ def test_an_interrupted_one_resumes_if_the_package_is_not_known_yet(offered):
 def test_the_target_of_a_rebuild_is_the_version_that_its_server_reports(given, target):
     fleet, _modules = scripted(Fleet, {}, fleet_target_version=given)
     assert fleet.target_version == target
-    assert target_version({"fleet_wish": {"target_version": given}}) == target
+    assert target_version({"fleet_request": {"target_version": given}}) == target

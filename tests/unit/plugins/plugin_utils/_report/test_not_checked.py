@@ -33,7 +33,7 @@ def report_with(**facts):
     [
         ({"fleet_findings": [note("the lock", "no proc")]}, "Could not check the lock: no proc"),
         (
-            {"fleet_findings": [DECISION], "fleet_wish": {"accept": ["log-unchecked"]}},
+            {"fleet_findings": [DECISION], "fleet_request": {"accept": ["log-unchecked"]}},
             "Could not check the clients: the log is off",
         ),
         ({"fleet_service": {**SERVICE, "not_compared": ["jobs"]}}, "Service not compared: jobs"),

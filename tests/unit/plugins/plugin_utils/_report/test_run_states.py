@@ -6,8 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.waves import held
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import unfinished_nodes
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records.change import DEADLINE
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.files import rendered
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import page
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
@@ -27,7 +27,8 @@ def test_a_failed_hook_is_named_and_its_error_printed_once():
 
 
 def test_a_deadline_is_not_a_pause():
-    report = build({}, PLAN, [{"name": "a", "outcome": held({}, {}, late=True)}])
+    outcome = {"status": "later", "phase": "gate", "reason": "Not started.", "reason_kind": DEADLINE}
+    report = build({}, PLAN, [{"name": "a", "outcome": outcome}])
     assert report["verdict"].endswith("1 node is postponed by fleet_deadline.")
     assert "Paused for the deadline" in page(report) and "If the deadline is a date" in page(report)
 

@@ -32,11 +32,11 @@ def test_an_invalid_setting_is_named_without_its_value():
     assert "s3cr3t" not in str(error.value)
 
 
-def test_a_fact_is_seen_at_once_and_published_under_its_released_name_too():
-    fleet, _modules = scripted(Fleet, fleet_safe_state="old", fleet_standing="old")
+def test_a_fact_is_seen_at_once_and_published():
+    fleet, _modules = scripted(Fleet, fleet_safe_state="old")
     fleet.safe_state = "new"
     assert fleet.safe_state == fleet.host.hostvars["a"]["fleet_safe_state"] == "new"
-    assert fleet.host.facts == {"fleet_safe_state": "new", "fleet_standing": "new"}
+    assert fleet.host.facts == {"fleet_safe_state": "new"}
 
 
 def test_a_fact_of_this_host_is_not_one_of_another():

@@ -10,10 +10,9 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import sync
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import baseline, sync
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.copies import record
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.cloudant import counted, gone_back, shares
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant.copies import compared, formats
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.lab_cluster import (
     LOW,
@@ -241,11 +240,19 @@ def gone(cluster: Any) -> None:
 def test_a_single_node_is_compared_with_itself(change: Callable[[Any], None], words: str) -> None:
     cluster = alone()
     [before] = recorded(cluster, sole=True)
-    assert not shares(before) and counted(before) == {"sole_copies": 4, "documents": 20}
+    assert not baseline.has_replicas(before["copies"]) and baseline.counts(before["copies"]) == {
+        "sole_copies": 4,
+        "documents": 20,
+    }
     change(cluster)
     [after] = recorded(cluster, sole=True)
     assert gone_back(before, after) == ([f"{Cluster.shard('b')} {words}"] if words else [])
     assert gone_back({}, after) == []
+
+
+def gone_back(before, after):
+    differences = baseline.shard_differences(before.get("copies", {}), after["copies"])
+    return [difference["message"] for difference in differences]
 
 
 def test_lost_documents_are_detected() -> None:
@@ -264,5 +271,5 @@ def test_the_format_of_each_database_is_that_of_its_files() -> None:
 def test_only_copies_without_another_one_are_recorded_as_sole() -> None:
     cluster = Cluster().add("three").add("one", holders=[A])
     found = recorded(cluster, sole=True)
-    assert [counted(result)["sole_copies"] for result in found] == [2, 0, 0]
-    assert all(shares(result) for result in found)
+    assert [baseline.counts(result["copies"])["sole_copies"] for result in found] == [2, 0, 0]
+    assert all(baseline.has_replicas(result["copies"]) for result in found)

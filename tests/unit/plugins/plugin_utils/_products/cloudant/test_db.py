@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config import own_settings
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated import cloudant as deprecated
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import changes as node_changes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import checks
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db import (
@@ -271,23 +271,6 @@ def test_exempt_nodes_are_collected_from_all_cluster_hosts() -> None:
     assert health.excused(node(), hostvars) == ["couchdb@10.0.0.1"]
 
 
-def test_changed_security_is_reported_and_new_databases_are_not_a_loss() -> None:
-    before = json.loads(json.dumps(formats.record(HEALTHY)))
-    after = {**HEALTHY, "databases": [{"name": name, "security": {}, "disk_format": 8} for name in "ac"]}
-    assert deprecated.changed_security(before, HEALTHY) == []
-    assert deprecated.changed_security(before, after) == ["a"]
-
-
-def test_custom_settings_are_carried_over_but_defaults_are_not() -> None:
-    paths = [f"{ETC}/{name}" for name in ("vm.args", "local.ini", "local.d/10-a.ini", "default.ini", "default.d/x.ini")]
-    paths += [f"{ETC}/local.ini.dpkg-dist", f"{ETC}/vm.args.dpkg-old"]
-    assert deprecated.placed(paths, f"{ETC}/", "/stage") == [
-        {"src": "/stage/local.d/10-a.ini", "dest": f"{ETC}/local.d/10-a.ini"},
-        {"src": "/stage/local.ini", "dest": f"{ETC}/local.ini"},
-        {"src": "/stage/vm.args", "dest": f"{ETC}/vm.args"},
-    ]
-
-
 def test_settings_are_read_as_couchdb_reads_them() -> None:
     files = [
         ini("; a comment\n[couchdb]\nmaintenance_mode = true\n[chttpd]\nbind_address = any\n"),
@@ -368,10 +351,10 @@ def test_startup_blockers_are_found(settings: str, vm_args: str, target: str, ex
     ],
 )
 def test_new_version_is_pinned_to_formats_the_old_one_reads(former: str, target: str, kept: bool) -> None:
-    settings = deprecated.former_formats(former, target)
+    settings = own_settings.FORMATS_TEXT if kept else ""
     told = formats.conversion_findings(former, target)
     assert ids(told) == [("format-one-way", "warning")] * former.startswith("2")
-    assert bool(settings) == kept
+    assert formats.is_unreadable(former, target) == kept
     # Written behind what was there, it counts, and the way back is open.
     files = [ini("[couchdb]\nwrite_xxhash_checksums = true\n" + settings)]
     assert ids(formats.written_format_findings(files, former, target)) == []
@@ -573,11 +556,6 @@ def test_change_of_javascript_engine(engine, package, settings, expected):
         {"javascript_engine": engine}, [ini(f"[couchdb]\n{settings}")], package, "3.4.3"
     )
     assert [expected in one["message"] for one in findings] == [True] * bool(expected)
-
-
-def test_loop_items_hold_no_credentials():
-    given = [{"stats_url": "http://u:se@cret@lb/stats", "stats_password": "secret"}]
-    assert deprecated.loop_items(given) == [{"index": 0, "stats_url": "http://***@lb/stats"}]
 
 
 def test_peer_does_not_inherit_a_host_variable():

@@ -117,7 +117,7 @@ def test_health(code, connected, expected):
 
 @pytest.mark.parametrize("nodes", [NODES, NODES[:1]])
 def test_the_plan_announces_maintenance_mode_only_for_a_member(nodes):
-    facts = {"fleet_node": {"version": "3.3.1"}, "fleet_wish": {"target_version": "3.5.2"}}
+    facts = {"fleet_node": {"version": "3.3.1"}, "fleet_request": {"target_version": "3.5.2"}}
     announced = "\n".join(footprint({**facts, "cloudant_db_node": {"nodes": nodes}}))
     assert ("maintenance mode" in announced) is (len(nodes) > 1)
     assert "password hashes" in announced
@@ -125,7 +125,7 @@ def test_the_plan_announces_maintenance_mode_only_for_a_member(nodes):
 
 @pytest.mark.parametrize(("source", "edits_hashes"), [("3.3.1", True), ("3.4.3", False)])
 def test_the_plan_of_a_rollback_announces_its_edits(source, edits_hashes):
-    facts = {"fleet_node": {}, "fleet_kept": {"last": {"source": source, "target": "3.5.2"}}}
+    facts = {"fleet_node": {}, "fleet_recovery": {"last": {"source": source, "target": "3.5.2"}}}
     announced = "\n".join(rollback_footprint(facts))
     assert "Ends the settings of 00-dbfleet-rollback.ini" in announced
     assert ("password hashes" in announced) is edits_hashes
@@ -138,5 +138,5 @@ def test_the_plan_of_a_rollback_announces_its_edits(source, edits_hashes):
 def test_the_plan_announces_the_restart_of_nouveau(announce, manager, version, restarts):
     node = {"version": version, "package_manager": manager}
     last = {"source": "3.3.1", "target": version}
-    facts = {"fleet_node": node, "fleet_wish": {"target_version": "3.5.2"}, "fleet_kept": {"last": last}}
+    facts = {"fleet_node": node, "fleet_request": {"target_version": "3.5.2"}, "fleet_recovery": {"last": last}}
     assert ("couchdb-nouveau" in "\n".join(announce(facts))) is restarts

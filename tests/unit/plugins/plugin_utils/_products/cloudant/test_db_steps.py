@@ -106,7 +106,7 @@ def test_recovery_is_not_blocked_by_the_state_of_other_nodes():
     ],
 )
 def test_a_member_that_started_the_new_version_is_not_rolled_back(outcome, nodes, before, after):
-    variables = {"cloudant_db_node": {**NODE, "nodes": nodes}, "fleet_new_package": PACKAGE, "fleet_standing": before}
+    variables = {"cloudant_db_node": {**NODE, "nodes": nodes}, "fleet_new_package": PACKAGE, "fleet_safe_state": before}
     db, _modules = node({"node_swap": {"outcome": outcome, "error": "no start"}}, **variables)
     with pytest.raises(FleetError, match="no start") if outcome == "failed" else nullcontext():
         upgrade.install(db)
@@ -174,7 +174,7 @@ def test_a_failed_rollback_reports_the_state_of_the_node(flavour, response, stat
 @pytest.mark.parametrize("last_step", [rollback.report_failure, upgrade.fail_upgrade])
 @pytest.mark.parametrize(("status", "downtime"), [("maintenance_mode", 600), ("ok", None)])
 def test_the_next_run_counts_the_time_that_a_node_was_left_out_of_service(monkeypatch, last_step, status, downtime):
-    variables = {"ansible_failed_result": {"msg": "Lost"}, "fleet_standing": maintenance.IN_MAINTENANCE}
+    variables = {"ansible_failed_result": {"msg": "Lost"}, "fleet_safe_state": maintenance.IN_MAINTENANCE}
     first, modules = node({"cloudant_node_info": server("maintenance_mode")}, fleet_swap={"outcome": ""}, **variables)
     first.unverified = True
     monkeypatch.setattr(time, "time", lambda: 1000.0)
@@ -237,7 +237,7 @@ def modes_and_comparisons(modules):
 )
 def test_a_member_is_compared_while_it_answers_outside_the_balancers(upgrading, service, calls):
     results = {"cloudant_baseline": {"replicated": False}, "cloudant_maintenance": {}, "node_service": service}
-    db, modules = node(results, cloudant_db_upgrading=upgrading, fleet_standing=maintenance.IN_MAINTENANCE)
+    db, modules = node(results, cloudant_db_upgrading=upgrading, fleet_safe_state=maintenance.IN_MAINTENANCE)
     is_rejected = "enabled" in calls
     rejoin.compare_node(db)
     with pytest.raises(FleetError) if is_rejected else nullcontext():
@@ -394,7 +394,7 @@ def test_preflight_skips_the_checks_of_a_resumed_or_upgraded_node(monkeypatch, d
     config = {"files": [], "findings": [{"id": "ini"}]}
     results = {"cloudant_cluster_info": {}, "cloudant_config_info": config}
     results["command"] = {"stdout": "No diagnostic messages to report."}
-    variables = {"cloudant_db_weatherreport": "/weatherreport", "fleet_kept": {"unfinished": None, "last": None}}
+    variables = {"cloudant_db_weatherreport": "/weatherreport", "fleet_recovery": {"unfinished": None, "last": None}}
     db, _modules = node(results, direction=direction, **variables)
     db.node = {**NODE, "hosts": [], "server": server("ok"), **state}
     preflight.preflight(db)
@@ -408,7 +408,7 @@ def test_preflight_skips_the_checks_of_a_resumed_or_upgraded_node(monkeypatch, d
 def test_a_stopped_single_node_can_roll_back_if_the_old_version_reads_its_files(source, target, first):
     kept = {"unfinished": None, "last": {"id": "c1", "source": source, "target": target}}
     results = {"cloudant_cluster_info": NO_RESPONSE, "cloudant_config_info": {"files": []}}
-    db, _modules = node(results, direction="rollback", fleet_kept=kept)
+    db, _modules = node(results, direction="rollback", fleet_recovery=kept)
     db.node = {**NODE, "nodes": NODES[:1], "server": None, "api": {"reason": "unreachable"}, "machine": {"time": 99}}
     assert not preflight.is_down({**db.node, "processes": [{"service": True, "started": 1}]})
     db.node = {**db.node, "processes": [{"service": True, "started": 97}]}
@@ -418,7 +418,7 @@ def test_a_stopped_single_node_can_roll_back_if_the_old_version_reads_its_files(
 
 @pytest.mark.parametrize(("last", "refusals"), [(None, 0), ({"id": "c1", "source": "3.2.2", "target": "3.2.3"}, 1)])
 def test_a_rollback_is_refused_without_recorded_disk_formats(last, refusals):
-    db, _modules = node({"slurp": document({}), "cloudant_copies_info": SHARDS}, fleet_kept={"last": last})
+    db, _modules = node({"slurp": document({}), "cloudant_copies_info": SHARDS}, fleet_recovery={"last": last})
     db.config = {"files": []}
     couchdb.check_rollback(db)
     assert [one["id"] for one in db.fleet.findings] == ["data-format"] * refusals
@@ -552,7 +552,7 @@ def test_replicas_catch_up_over_http_from_version_3(replicated, version, polls, 
 @pytest.mark.parametrize(("skipped", "unverified"), [([], False), (["the views of shop"], True)])
 def test_a_partial_comparison_stays_open_for_the_next_run(skipped, unverified):
     results = {"cloudant_cluster_info": HEALTHY, "node_service": {"objection": ""}}
-    db, modules = node(results, cloudant_db_record=HEALTHY, fleet_standing=maintenance.IN_MAINTENANCE)
+    db, modules = node(results, cloudant_db_record=HEALTHY, fleet_safe_state=maintenance.IN_MAINTENANCE)
     db.maintenance = RESUME
     db.baseline = {"replicated": False, "before": {}, "after": {"views": 0}, "not_compared": skipped, "notes": []}
     rejoin.verify_cluster(db)
@@ -748,7 +748,7 @@ def test_a_failed_dry_run_of_the_drain_is_listed_as_not_checked(result, gaps):
 def test_unreported_disk_formats_do_not_show_that_a_rollback_is_safe(shards, source, gap):
     results = {"slurp": document({"formats": {"shop": 7}})}
     results["cloudant_copies_info"] = {"copies": {**SHARDS["copies"], "shards": shards}}
-    db, _modules = node(results, fleet_kept={"last": {"id": "c1", "source": source, "target": "3.3.1"}})
+    db, _modules = node(results, fleet_recovery={"last": {"id": "c1", "source": source, "target": "3.3.1"}})
     db.config = {"files": []}
     couchdb.check_rollback(db)
     assert [finding["id"] for finding in db.fleet.findings] == [gap]

@@ -8,11 +8,9 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.filter.cloudant_to_new_cluster import FilterModule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe.settings import ENGINE, effective
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated import cloudant_to_new_cluster as deprecated
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster import (
     access,
     batch,
@@ -101,7 +99,6 @@ def test_released_state_files(name, pending, in_use):
     assert (found["pending"], found["in_use"], found["occupied"], found["moved"]) == (pending, in_use, [], False)
     assert found["source_since"] == dict.fromkeys(in_use, 0)
     assert scene(info("a"), info("a", uuid="other"), stored)["occupied"] == ["a"]
-    assert deprecated.note(found, stored["compared"], name) == stored
 
 
 def test_a_newer_state_file_is_refused():
@@ -143,26 +140,6 @@ def test_disk_space():
         and "closed" in unknown["message"]
     )
     assert [disk.data_directory(given, new) for given in ("", "/srv")] == ["/opt/couchdb/data", "/srv"]
-
-
-def test_deprecated_functions():
-    kept = deprecated.without({"a": [1, 1], "b": [2, 2]}, {"databases": {"a": {"changed": True}}})
-    record = deprecated.final_comparison(kept, ["a", "b"])
-    assert (record["before"], record["skipped"]) == ({"databases": 1, "documents": 2}, ["database a"])
-
-
-@pytest.mark.parametrize("new", [info("a", uuid="other", max_document_size=0), info(uuid="other", databases={}), DOWN])
-def test_both_released_signatures_agree(new):
-    apply = FilterModule().filters()["cloudant_to_new_cluster"]
-    old, urls = info("a", "stats", product="cloudant", replications=["mine"]), ["http://old", "http://new"]
-    node, empty = {"package": {}, "disk": {"state_dir": {"free": 1}}}, {"databases": {}}
-    first = apply(old, "scene", new, {}, ["*"], urls)
-    second = apply(state.load({}), "scene", old, new, {"patterns": ["*"], "urls": urls, "finish": False, "accept": []})
-    assert (first["databases"], first["left"], first["state"]) == (["a"], ["stats"], "moving")
-    assert apply(node, "summary", first, "east") == apply(node, "summary", second, old, new, "east")
-    assert apply(first, "preflight", DOWN, HEALTHY) == apply(second, "preflight", old, new, [DOWN, HEALTHY]) != []
-    assert apply(["a"], "copied", empty, empty) == apply(second, "copied", empty, empty)
-    assert apply(first, "note", {}, "moved") == apply(second, "note", {}, "moved")
 
 
 def with_logins(handlers, digests, **settings):

@@ -5,12 +5,10 @@
 from __future__ import annotations
 
 import base64
-import json
 from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.cloudant import reading
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import changes as node_changes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_lb import (
     detection,
@@ -30,10 +28,11 @@ SETTINGS: dict[str, Any] = {
     "cloudant_lb_stats_url": "http://lb1:5984/_haproxy_stats",
     "cloudant_lb_virtual_url": "http://10.0.0.10:5984/_up",
     "cloudant_lb_config": "/etc/haproxy/haproxy.cfg",
-    "offer": {},
+    "candidate": {},
 }
 WAY_BACK = {"source": "given", "version": "2.6.12"}
 CHANGE = {"id": "cloudant_lb-1.0.0.5-1.1.0", "source": "1.0.0.5", "target": "1.1.0", "installer": "/x.bin"}
+VALID = {"error": ""}
 PACKAGED = {**CHANGE, "installer": ""}
 STATE: dict[str, Any] = {"swap": None, "installation": None, "backups": [], "lock": None}
 SWAP: dict[str, Any] = {"outcome": "swapped", "steps": [1], "notes": ["a"], "downtime": 1.0, "error": ""}
@@ -68,7 +67,7 @@ def look(**changes: Any) -> dict[str, Any]:
 
 def node(**changes: Any) -> dict[str, Any]:
     keepalived = {"service": {"exists": True, "active": True}}
-    found = detection.detected(look(), keepalived, {}, "2.6.12", {"rc": 0})
+    found = detection.detected(look(), keepalived, "2.6.12", VALID)
     return {**found, **changes}
 
 
@@ -115,24 +114,23 @@ def test_version_is_parsed_from_binary_output(text: str, version: str) -> None:
     ],
 )
 def test_the_configuration_is_all_that_the_server_reads(args: str, named: list[str]) -> None:
-    file, copy = "/etc/haproxy/haproxy.cfg", "/stage/haproxy.cfg"
+    file = "/etc/haproxy/haproxy.cfg"
     process = {"pid": 7, "args": ["/usr/sbin/haproxy", *args.split()]}
     running = {"service": {"pid": 7}, "processes": [{"pid": 6, "args": ["haproxy", "-f", "/x"]}, process]}
     assert detection.configuration(running, file) == [path or file for path in named]
-    assert reading(running, file, copy) == [word for path in named for word in ("-f", path or copy)]
     assert detection.configuration({"service": {"pid": None}, "processes": []}, file) == [file]
 
 
 def test_running_version_takes_precedence_over_installed() -> None:
     newer = look(package={"installed": True, "upstream": "2.6.13", "version": "2.6.13-1"})
-    found = detection.detected(newer, {"service": {}}, {}, "2.6.12", {"rc": 1, "stderr": "a\n[ALERT] b\nc"})
+    found = detection.detected(newer, {"service": {}}, "2.6.12", {"error": "[ALERT] b"})
     assert (found["version"], found["config_error"]) == ("2.6.12", "[ALERT] b")
 
 
 def test_an_interrupted_swap_is_seen() -> None:
     swap = {"id": "haproxy-2.6.12-2.6.13", "finished": False, "outcome": ""}
     interrupted = look(state={**STATE, "swap": swap, "backups": ["haproxy-2.6.11-2.6.12"], "lock": {}})
-    found = detection.detected(interrupted, {"service": {}}, {}, "", {"rc": 0})
+    found = detection.detected(interrupted, {"service": {}}, "", VALID)
     assert found["version"] == "2.6.12"
     kept = detection.rollback_state(found)
     assert kept["unfinished"] == {"id": swap["id"], "source": "2.6.12", "target": "2.6.13"}
@@ -147,20 +145,20 @@ def test_an_interrupted_swap_is_seen() -> None:
 
 
 def test_a_mark_is_read() -> None:
-    content = base64.b64encode(json.dumps({"held": True}).encode())
-    found = detection.detected(look(), {"service": {}}, {"content": content}, "", {"rc": 0})
+    state = {**STATE, "open": {"cloudant_lb": {"held": True}}}
+    found = detection.detected(look(state=state), {"service": {}}, "", VALID)
     assert (found["mark"], found["resume"]) == ({"held": True}, None)
     assert node()["mark"] == {}
 
 
 def test_a_change_with_an_installer_resumes_from_the_mark() -> None:
     mark = records.mark(balancer(), False, CHANGE)
-    content = base64.b64encode(json.dumps(mark).encode())
-    found = detection.detected(look(), {"service": {}}, {"content": content}, "1.1.0", {"rc": 0})
+    state = {**STATE, "open": {"cloudant_lb": mark}}
+    found = detection.detected(look(state=state), {"service": {}}, "1.1.0", VALID)
     assert (found["resume"], found["version"], found["running"]) == ({**CHANGE, "one_way": False}, "1.0.0.5", "1.1.0")
     assert detection.rollback_state(found)["unfinished"] == found["resume"]
-    begun = look(state={**STATE, "installation": {"id": CHANGE["id"], "finished": False}})
-    assert detection.detected(begun, {"service": {}}, {"content": content}, "", {"rc": 0})["resume"]["one_way"]
+    begun = look(state={**state, "installation": {"id": CHANGE["id"], "finished": False}})
+    assert detection.detected(begun, {"service": {}}, "", VALID)["resume"]["one_way"]
     assert "change" not in records.mark(balancer(), False, PACKAGED)
 
 
@@ -311,8 +309,8 @@ def test_a_node_at_the_target_gets_only_health_checks() -> None:
 
 
 def test_an_older_revision_of_the_same_version_is_reported() -> None:
-    assert checked(target="2.6.12", settings={"offer": {"package_version": "2.6.12-1"}}) == []
-    assert checked(target="2.6.12", settings={"offer": {"package_version": "2.6.12-0"}}) == ["package-revision"]
+    assert checked(target="2.6.12", settings={"candidate": {"package_version": "2.6.12-1"}}) == []
+    assert checked(target="2.6.12", settings={"candidate": {"package_version": "2.6.12-0"}}) == ["package-revision"]
 
 
 def test_a_balancer_that_a_killed_run_took_out_only_checks_its_peers() -> None:

@@ -181,7 +181,7 @@ def test_a_rollback_is_never_reversed_and_keeps_the_notes():
         ({"cloudant_lb_is_out": False}, False),
         ({"fleet_swap": SWAP}, False),
         ({"fleet_swap": SWAP, "fleet_rollback": "manual"}, True),
-        ({"fleet_standing": "The engine appends this."}, False),
+        ({"fleet_safe_state": "The engine appends this."}, False),
     ],
 )
 def test_a_failed_upgrade_reports_whether_the_balancer_stays_out(variables, stays_out):
@@ -224,7 +224,7 @@ def test_cloudant_local_refuses_an_automatic_rollback():
 
 
 def test_a_rollback_requires_the_statistics_url():
-    lb, _modules = balancer(direction="rollback", fleet_kept={"unfinished": None, "last": {"id": "haproxy-1-2"}})
+    lb, _modules = balancer(direction="rollback", fleet_recovery={"unfinished": None, "last": {"id": "haproxy-1-2"}})
     inspection.preflight(lb)
     assert [(one["id"], one["severity"]) for one in lb.fleet.findings] == [("settings", "error")]
 
@@ -308,7 +308,7 @@ def test_preflight_skips_the_packages_of_a_resumed_or_upgraded_balancer(monkeypa
 
 @pytest.mark.parametrize(("direction", "unfinished"), [("rollback", {"id": "id"}), ("recover", None)])
 def test_preflight_does_not_block_the_return_of_a_balancer_that_may_be_down(direction, unfinished):
-    lb, _modules = balancer(direction=direction, fleet_kept={"unfinished": unfinished})
+    lb, _modules = balancer(direction=direction, fleet_recovery={"unfinished": unfinished})
     inspection.preflight(lb)
     assert lb.fleet.findings == []
 
@@ -449,6 +449,6 @@ def test_a_planned_swap_is_prepared_before_the_failover(monkeypatch, variables, 
 
 @pytest.mark.parametrize(("last", "expected"), [(None, []), ({"id": "haproxy-1-2"}, ["last-balancer"])])
 def test_a_lone_balancer_needs_a_decision_only_if_it_has_a_rollback(last, expected):
-    lb, _modules = balancer(direction="rollback", fleet_kept={"unfinished": None, "last": last})
+    lb, _modules = balancer(direction="rollback", fleet_recovery={"unfinished": None, "last": last})
     lb.states = [{"name": "a"}]
     assert [finding["id"] for finding in flavours.flavour(lb).rollback_findings()] == expected

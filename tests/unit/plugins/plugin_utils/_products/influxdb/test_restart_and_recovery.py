@@ -100,8 +100,8 @@ def test_a_conversion_of_shards_is_refused_if_its_program_is_known_to_be_missing
         influxdb_node={**NODE, "shards": {**NODE["shards"], "b1": ["db/rp/1"]}},
         influxdb_convert_shards=True,
         influxdb_tsm_program=program,
-        influxdb_offer={"version": "1.4.3", "arch": "amd64", "files": files},
-        fleet_kept={"unfinished": None},
+        influxdb_candidate={"version": "1.4.3", "arch": "amd64", "files": files},
+        fleet_recovery={"unfinished": None},
     )
     preflight.preflight(db)
     assert [finding["message"].partition(": ")[2] for finding in findings_of(db, "shards-b1")] == problems
@@ -122,7 +122,7 @@ def test_a_node_at_its_target_is_compared_with_the_baseline_of_an_unverified_cha
     db, modules = node(
         {"influxdb_data_verify": {"needs_fingerprint": False, "comparison": comparison}},
         fleet_target_version="1.3.9",
-        influxdb_unproved={"id": "earlier", "since": 0, "source": "1.2.4", "target": "1.3.9"},
+        influxdb_unverified={"id": "earlier", "since": 0, "source": "1.2.4", "target": "1.3.9"},
     )
     preflight.preflight(db)
     assert modules.arguments("influxdb_data_verify")[0]["backup_dir"] == "/var/lib/dbfleet/backup/earlier"
@@ -161,7 +161,7 @@ def test_the_catch_up_is_skipped_only_on_a_server_that_is_known_to_have_no_queri
 
 
 def test_a_node_that_cannot_be_rehearsed_is_not_locked():
-    db, modules = node({"node_lock": {}}, influxdb_offer={"msg": "Damaged"})
+    db, modules = node({"node_lock": {}}, influxdb_candidate={"msg": "Damaged"})
     with pytest.raises(FleetError, match="The package cannot be read: Damaged"):
         rehearse.lock(db)
     assert modules.names == []
@@ -173,7 +173,7 @@ def test_a_node_that_cannot_be_rehearsed_is_not_locked():
 
 def test_a_rehearsal_stages_into_the_directory_of_its_trial():
     package = {"path": "/p.deb", "sha256": "0", "conffiles": {}}
-    db, modules = node(influxdb_offer=package, fleet_packages={"new": package, "old": {}})
+    db, modules = node(influxdb_candidate=package, fleet_packages={"new": package, "old": {}})
     rehearse.stage(db)
     assert modules.arguments("node_package")[0]["dest"] == "/var/lib/dbfleet/trial"
     assert modules.arguments("influxdb_config")[0]["dest"] == "/var/lib/dbfleet/trial/influxdb.conf"

@@ -36,8 +36,8 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._produc
 NODE = known()
 RESUMED = known(state=state(swap=DIED))
 CHANGE = {"id": "id", "source": "1.3.9", "target": "1.4.3"}
-FINISHED = {"fleet_node": {"stages_rollback": True}, "fleet_kept": {"unfinished": None, "last": CHANGE}}
-UNFINISHED = {**FINISHED, "fleet_kept": {"unfinished": CHANGE, "last": CHANGE}}
+FINISHED = {"fleet_node": {"stages_rollback": True}, "fleet_recovery": {"unfinished": None, "last": CHANGE}}
+UNFINISHED = {**FINISHED, "fleet_recovery": {"unfinished": CHANGE, "last": CHANGE}}
 SNAPSHOT = {"fits": True, "mode": "link", "bytes": 1}
 USAGE = {"time": 0, "uses": [], "sources": ["the log"], "gaps": []}
 CHECK = {
@@ -82,7 +82,7 @@ def test_a_resumed_upgrade_does_not_need_the_repository(swap, target, only_newer
 @pytest.mark.parametrize(("record", "checks"), [(NODE, True), (RESUMED, False), ({**NODE, "server": None}, False)])
 def test_only_a_new_upgrade_of_a_responding_server_checks_the_data(record, checks):
     offer = {"version": "1.4.3", "arch": "amd64"}
-    db, modules = node(influxdb_node=record, influxdb_offer=offer, fleet_kept={"unfinished": None})
+    db, modules = node(influxdb_node=record, influxdb_candidate=offer, fleet_recovery={"unfinished": None})
     preflight.preflight(db)
     assert ("influxdb_data_check" in modules.names, db.tries) == (checks, checks)
     assert ("influxdb_rehearsal" in modules.names) is (record is not RESUMED)
@@ -323,7 +323,7 @@ def test_a_rollback_records_the_service_again_only_if_it_preserves_the_current_m
 @pytest.mark.parametrize(("differences", "note"), [([], "proved.json"), (["cpu"], "accepted.json")])
 def test_accepted_differences_of_an_earlier_change_are_not_recorded_as_verified(differences, note):
     change = {"id": "id", "comparison": {"differences": differences}}
-    db, modules = node(fleet_plan_node={**PLAN, "state": "nothing"}, influxdb_unproved=change)
+    db, modules = node(fleet_plan_node={**PLAN, "state": "nothing"}, influxdb_unverified=change)
     upgrade.verify_data(db)
     assert (written(modules), db.fleet.fingerprint) == ([note], change["comparison"])
 

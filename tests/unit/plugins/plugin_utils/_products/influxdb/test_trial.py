@@ -54,7 +54,7 @@ def test_refusals(facts, reason):
 )
 def test_verdicts(result, accept, line):
     outcome = {} if result is None else trial.trial_outcome(RESULT | result, "1.12.4", accept)
-    facts = {"fleet_node": NODE, "fleet_wish": {"target_version": "1.12.4"}, "fleet_outcome": outcome}
+    facts = {"fleet_node": NODE, "fleet_request": {"target_version": "1.12.4"}, "fleet_outcome": outcome}
     report = trial.trial_report(["db1"], {"db1": facts}, "run")
     assert trial.trial_lines(report)[0].startswith(f"db1 (1.8.10 -> 1.12.4) {line}")
     assert report["failed"] == (["db1"] if line.startswith("failed") else [])

@@ -60,6 +60,6 @@ def test_the_series_limits_are_ruled_out_by_the_count_of_the_data_check(limits, 
 def test_the_backfill_is_listed_only_if_1_x_had_continuous_queries(jobs):
     facts = {
         "influxdb2_servers": servers_after_conversion(jobs=jobs),
-        "fleet_kept": {"unfinished": None, "last": {"source": "1.8.10"}},
+        "fleet_recovery": {"unfinished": None, "last": {"source": "1.8.10"}},
     }
     assert any(line.startswith("Backfills") for line in footprint.of_rollback(facts)) == bool(jobs)

@@ -11,7 +11,6 @@ from typing import Any
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.influxdb_enterprise import is_draining
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.settings import Lookup
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise import checks
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise.node import (
@@ -227,14 +226,6 @@ def test_a_node_whose_cluster_could_not_be_queried_before_is_found_in_it() -> No
 def test_meta_nodes_that_have_a_leader_are_enough_where_no_version_is_awaited() -> None:
     assert checks.not_settled(cluster("member-silent"), node(DATA), "") == ""
     assert checks.not_settled({"msg": "No leader"}, node(DATA), "") == "No leader"
-
-
-def test_hinted_handoff_is_awaited_while_all_members_are_up() -> None:
-    assert is_draining({"drained": False}, cluster("shard-copy-single"))
-    assert is_draining({"msg": "it does not answer"}, cluster())
-    assert not is_draining({"drained": True}, cluster())
-    assert not is_draining({"drained": False}, cluster("shard-copy-single", "member-silent"))
-    assert not is_draining({"drained": False}, {"msg": "refused"})
 
 
 def test_data_is_counted_when_all_data_nodes_have_one_version() -> None:

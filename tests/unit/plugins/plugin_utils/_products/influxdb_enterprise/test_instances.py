@@ -103,7 +103,7 @@ def test_two_nodes_cannot_share_a_package():
 
 
 def test_the_status_does_not_show_one_node_for_both():
-    facts = {"inventory_hostname": "db", "fleet_role": "influxdb_enterprise", "fleet_kept": {}}
+    facts = {"inventory_hostname": "db", "fleet_role": "influxdb_enterprise", "fleet_recovery": {}}
     status = node_status({**facts, "fleet_node": {"version": "1.1.2"}, "influxdb_enterprise_node": detect({})}, {}, {})
     assert (status["health"], status["version"]) == ("unknown", "")
     assert "db-data: {" in status["health_detail"]

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import base64
-import json
 from typing import Any
 
 import pytest
@@ -61,7 +60,7 @@ def seen(meta: dict[str, Any], data: dict[str, Any]) -> dict[str, Any]:
 def known(kind: str, config: str = "", **changes: Any) -> dict[str, Any]:
     """Return a node as the role knows it once its configuration was read."""
     found = {**look(kind, **changes), "kind": kind}
-    return node.configured(found, {"content": base64.b64encode(config.encode())}, "/etc/it.conf", "10.0.0.9", {})
+    return node.configured(found, {"content": base64.b64encode(config.encode())}, "/etc/it.conf", "10.0.0.9")
 
 
 def test_the_second_number_names_the_version() -> None:
@@ -71,9 +70,9 @@ def test_the_second_number_names_the_version() -> None:
 
 def test_the_drain_marker_is_read() -> None:
     places = [{"stats_url": "http://lb1/stats", "backend": "influxdb"}]
-    note = {"content": base64.b64encode(json.dumps({"balancers": places}).encode())}
     found = {**look("data"), "kind": "data"}
-    assert node.configured(found, {"content": ""}, "/etc/it.conf", "10.0.0.9", note)["out"] == places
+    found["state"] = {**found["state"], "open": {"influxdb_enterprise": {"balancers": places}}}
+    assert node.configured(found, {"content": ""}, "/etc/it.conf", "10.0.0.9")["out"] == places
     assert known("data")["out"] == []
 
 

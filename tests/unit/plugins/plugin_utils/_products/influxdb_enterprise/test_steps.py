@@ -46,7 +46,7 @@ def node(results=None, own=None, together=False, **variables):
     waves = {"a": 1, "b": 1 if together else 2}
     plan = [{"name": name, "cluster": "a", "state": "upgrade", "wave": wave} for name, wave in waves.items()]
     defaults = {
-        "run": {"fleet_asked_hosts": ["a", "b"], "fleet_planning": {"plan": {"nodes": plan}}},
+        "run": {"fleet_selected_hosts": ["a", "b"], "fleet_planning": {"plan": {"nodes": plan}}},
         "others": {"b": {"fleet_cluster": "a"}},
         "groups": {"all": ["a", "b"]},
         "influxdb_enterprise_node": own or record(),

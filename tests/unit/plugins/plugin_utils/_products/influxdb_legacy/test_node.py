@@ -11,7 +11,6 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.filter.influxdb_legacy import FUNCTIONS, FilterModule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy import node as influxdb_legacy
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy import (
@@ -116,8 +115,10 @@ def df(text: str) -> dict[str, Any]:
 def configured(
     config: str = CONFIG, note: dict[str, Any] | None = None, hosts: tuple[str, ...] = ("db1",), **look: Any
 ) -> dict[str, Any]:
-    noted = slurped(json.dumps(note)) if note else {"msg": "file not found"}
-    return influxdb_legacy.configured({**LOOK, **look}, slurped(config), PATH, noted, hosts)
+    info = {**LOOK, **look}
+    if note:
+        info["state"] = {**info["state"], "open": {"influxdb_legacy": note}}
+    return influxdb_legacy.configured(info, slurped(config), PATH, hosts)
 
 
 def known(answer: dict[str, Any] | None = None, **changes: Any) -> dict[str, Any]:
@@ -193,7 +194,7 @@ def test_packager_suffix_is_not_part_of_the_version() -> None:
     ],
 )
 def test_a_configuration_that_cannot_be_used_is_reported_and_nothing_else(config: dict[str, Any], message: str) -> None:
-    node = influxdb_legacy.configured(LOOK, config, PATH, {}, ["db1"])
+    node = influxdb_legacy.configured(LOOK, config, PATH, ["db1"])
     assert node["settings"] is None and message in node["config_error"]
     assert ids(preflight(node)) == [("config-unusable", "error")]
 
@@ -707,14 +708,6 @@ def test_a_server_without_shards_is_judged_too() -> None:
     assert preflight(known({**ANSWER, "shards": []}), given=given) == []
 
 
-def test_the_filter_takes_the_released_keys() -> None:
-    apply = FilterModule().filters()["influxdb_legacy"]
-    requested = {"name": "db1", "given": {}, "pause": "0s", "forks": "5", "now": "0", "room": df(DF), "proofs": []}
-    requested["way_back"] = {"source": "cache", "version": "0.7.3"}
-    assert apply(known(), "preflight", "0.8.3", requested) == []
-    assert ids(apply(later(), "preflight", "0.8.8", requested)) == [("migration-unproved", "blocker")]
-
-
 def test_everything_is_reported_at_once() -> None:
     answer = {**stored(raft=False, new_shards=[new_shard(1)]), "metadata": {**METADATA, "servers": 3}}
     found = preflight(known(answer), rollback_package={}, df={}, pause="x", given={"x": []})
@@ -904,13 +897,6 @@ def test_without_the_old_shards_and_a_copy_of_them_nothing_leads_back(
 # What the report says
 
 
-@pytest.mark.parametrize(("stopped", "downtime"), [(100.0, 12.35), (0, None), (0.0, None)])
-def test_the_clients_are_out_from_the_stop_until_they_are_let_in(stopped: float, downtime: float | None) -> None:
-    swap = {"outcome": "swapped", "downtime": 3.0, "notes": ["one"]}
-    assert influxdb_legacy.with_downtime(swap, stopped, 112.3456) == {**swap, "downtime": downtime}
-    assert swap["downtime"] == 3.0
-
-
 def compared(level: str = "points", count: int = 0, new: tuple[str, ...] = (), **totals: Any) -> dict[str, Any]:
     before = {"level": level, "totals": {"rows": 26540, "series": 4, "databases": 2, **totals}}
     result = {
@@ -944,17 +930,6 @@ def test_the_report_has_both_totals_and_what_differs() -> None:
     found = compared("metadata", 2, rows=0)
     assert found["before"] == {"rows": 0, "series": 4, "databases": 2}
     assert (found["level"], found["after"], found["differences"]) == ("metadata", {"databases": 2}, ["x", "x"])
-
-
-def test_the_filter_reaches_every_function() -> None:
-    public = {
-        name
-        for name, value in vars(influxdb_legacy).items()
-        if callable(value) and not name.startswith("_") and value.__module__ == influxdb_legacy.__name__
-    }
-    assert public - {"LegacyNode", "is_08", "is_migration"} <= {
-        name.rpartition("=")[2] for name in FUNCTIONS["_products.influxdb_legacy.node"]
-    }
 
 
 NO_OBSTACLE: dict[str, Any] = {"contents": {}, "unmigratable": [], "future": []}

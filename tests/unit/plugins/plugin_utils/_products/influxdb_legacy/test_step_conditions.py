@@ -39,7 +39,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._produc
 def test_only_an_upgrade_that_begins_checks_its_packages(node, begins):
     new = {**PACKAGE, "package_version": "0.8.3", "arch": "amd64", "relations": {}, "files": [], "conffiles": {}}
     results = {"shell": {"stdout": ""}, "influxdb_legacy_info": {}, "node_install_info": {"msg": "Broken"}}
-    facts = {"fleet_kept": {"unfinished": None}, "fleet_target_version": "0.8.3", "ansible_forks": 5}
+    facts = {"fleet_recovery": {"unfinished": None}, "fleet_target_version": "0.8.3", "ansible_forks": 5}
     node = {**node, "processes": [], "state": {**node["state"], "exists": False}}
     db, modules = member(results, influxdb_legacy_node=node, fleet_packages={"new": new, "old": {}}, **facts)
     inspection.preflight(db)
@@ -67,7 +67,7 @@ def test_a_rollback_needs_every_member_and_the_first_counts_the_lost_writes(dire
     counted = {"fingerprint": {"totals": {"rows": 3}}}
     results = {"slurp": slurp, "find": {"matched": 2}, "influxdb_legacy_fingerprint": counted}
     results["shell"] = {"stdout": f"Filesystem\n/dev/sda 9 1 8 11% /\n{inspection.SEPARATOR}\n8\t/keep\n"}
-    facts = {"influxdb_legacy_node": later(hosts=hosts), "fleet_kept": {"unfinished": None, "last": NOTE}}
+    facts = {"influxdb_legacy_node": later(hosts=hosts), "fleet_recovery": {"unfinished": None, "last": NOTE}}
     db, modules = member(results, direction=direction, **facts)
     inspection.preflight(db)
     assert [one["id"] for one in db.fleet.findings if one["id"] != "users-restored"] == findings

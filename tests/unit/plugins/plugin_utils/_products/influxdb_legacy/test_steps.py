@@ -294,7 +294,7 @@ def test_the_free_space_is_read_despite_a_login_message():
     shell = {"stdout": f"{DF}\n"}
     node = {**known(ANSWER, state={"exists": False}), "processes": []}
     results = {"shell": shell, "influxdb_legacy_info": {}, "node_package": {"source": "cache", "version": "0.7.3"}}
-    facts = {"fleet_kept": {"unfinished": None}, "fleet_target_version": "0.8.3", "ansible_forks": 5}
+    facts = {"fleet_recovery": {"unfinished": None}, "fleet_target_version": "0.8.3", "ansible_forks": 5}
     db, _modules = member(results, influxdb_legacy_node=node, **facts)
     inspection.preflight(db)
     assert [one["id"] for one in db.fleet.findings] == ["migration-unchecked"]

@@ -1,4 +1,0 @@
----
-# Deprecated entry point: use settings.
-- name: Collect the settings
-  ansible.builtin.import_tasks: settings.yml
