@@ -180,7 +180,6 @@ _Node = TypedDict(
         "machine": "Dict[str, Any]",  # see _backup/machine.py
         "unfinished": Unfinished,
         "restored": bool,
-        "restarted": bool,
         "earlier": Earlier,
         "undo": "List[Dict[str, Any]]",  # see _host/undo_points.py
         "undo_obstacle": str,
@@ -197,11 +196,7 @@ _Node = TypedDict(
 
 
 class Found(Backup, _Node):
-<<<<<<< HEAD
-    """The result of node_restore."""
-=======
     """What node_restore reports about the node and the chosen backup."""
->>>>>>> records
 
 
 # The result outlook
