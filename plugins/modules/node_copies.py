@@ -15,8 +15,8 @@ author:
   - dbfleet contributors (@dbfleet)
 description:
   - Copies files and directories with their owners and modes into a directory that only root can read, and reads every copy back.
-  - A complete backup is never overwritten, so a second run only verifies the copies, and fails if one is damaged. Use O(attempt) to
-    start again.
+  - A complete backup is never overwritten, so a second run only verifies the copies, and fails if one is damaged. For a new
+    backup, use another O(dest).
   - Regular files are copied. A link in O(paths) is followed. Links below such a path, empty directories, sockets and pipes are not copied.
   - A file that changes while it is copied is not detected. Stop the service that writes to it first.
   - The copy of a file is at its full path below O(dest). The module does not restore files.
@@ -33,12 +33,6 @@ options:
     description: The backup directory, which is created with mode 0700. The task fails if it contains anything but such a backup.
     type: path
     required: true
-  attempt:
-    description:
-      - Name of a new attempt. Each call with this option takes a new backup.
-      - The parent directory of O(dest) is B(removed with everything in it) first. Give the backup a parent directory of its own.
-      - If that directory contains C(swap), the backup of a package change, it is renamed to C(DIRECTORY~ATTEMPT) instead.
-    type: str
 attributes:
   check_mode:
     support: full
@@ -77,7 +71,7 @@ bytes:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._operations.node_copies import SPEC, execute
+from ..module_utils._operations.node_copies import ARGUMENTS, execute
 
 if __name__ == "__main__":
-    run_module(execute, **SPEC)
+    run_module(execute, ARGUMENTS)

@@ -125,7 +125,7 @@ def mismatched_findings(root):
 
 def unmarked_modules(modules):
     for name, doc in modules.items():
-        plumbing = name.startswith(("fleet_", "node_", "http_")) or "(internal)" in doc["short_description"].lower()
+        plumbing = name.startswith("fleet_") or "(internal)" in doc["short_description"].lower()
         if plumbing and not docs.is_internal(doc):
             yield f"plugins/modules/{name}.py: short_description must start with {docs.INTERNAL_MARK.strip()}"
 

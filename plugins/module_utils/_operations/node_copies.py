@@ -16,9 +16,9 @@ from .._typing import Any, Dict, List, Optional  # noqa: F401
 ARGUMENTS = {
     "paths": {"type": "list", "elements": "path", "required": True},
     "dest": {"type": "path", "required": True},
-    "attempt": {"type": "str"},
 }
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+# Only steps may begin a new attempt. That removes the parent of dest, which for them is the backup of an earlier one.
+SPEC = {"argument_spec": dict(ARGUMENTS, attempt={"type": "str"})}  # type: Dict[str, Any]
 
 
 def keep(paths, dest, attempt, check_mode):
@@ -40,4 +40,4 @@ def keep(paths, dest, attempt, check_mode):
 
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return keep(params["paths"], params["dest"], params["attempt"], check_mode)
+    return keep(params["paths"], params["dest"], params.get("attempt"), check_mode)

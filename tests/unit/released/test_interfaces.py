@@ -20,17 +20,11 @@ RELEASED = {
     line for file in ROOT.glob("tests/fixtures/released/*/interface.txt") for line in file.read_text().splitlines()
 }
 FINDINGS = {line for line in RELEASED if line.startswith("finding ")}
-SHOWN_IN_THE_MANUAL = ("influxdb_rehearsal", "influxdb_trial", "node_copies")
-"""These count as public, although 0.7.0 has marked them as internal."""
 
 
 def test_no_public_name_is_lost():
     assert {"playbook rollback", "role fleet variable fleet_accept", "module influxdb_trial"} <= RELEASED
-    current = interfaces.names(ROOT)
-    modules = interfaces.modules(ROOT)
-    for name in SHOWN_IN_THE_MANUAL:
-        current |= interfaces.module_names(name, modules[name])
-    lost = sorted(RELEASED - FINDINGS - current)
+    lost = sorted(RELEASED - FINDINGS - interfaces.names(ROOT))
     assert not lost, "\n".join(lost)
 
 

@@ -82,9 +82,11 @@ def test_compact_output_leaves_user_plays_unchanged(tmp_path: Path, terminal: bo
     assert said.count(SENTENCE) == 1
 
 
-@pytest.mark.parametrize("action", [node_swap, cloudant_sync, influxdb_migrate_data])
+@pytest.mark.parametrize(
+    "action", [node_swap.SwapAction, cloudant_sync.ActionModule, influxdb_migrate_data.ActionModule]
+)
 def test_an_actions_progress_is_recognized_by_its_label(action) -> None:
-    progress = PROGRESS.match(f"influx1  {action.ActionModule.label}: waiting")
+    progress = PROGRESS.match(f"influx1  {action.label}: waiting")
     assert progress.groups() == ("influx1", "waiting")
 
 

@@ -14,6 +14,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_copies
+from ansible_collections.dbfleet.upgrade.plugins.modules import node_copies as node_copies_module
 
 
 @pytest.fixture
@@ -112,3 +113,7 @@ def test_a_path_that_is_a_link_is_backed_up_under_its_own_name(source, tmp_path)
         "etc/link",
     ]
     assert (result["files"][-1]["bytes"], result["files"][-1]["mode"], result["absent"]) == (6, "0640", paths[-1:])
+
+
+def test_a_user_cannot_begin_an_attempt_which_would_remove_the_parent_directory():
+    assert "attempt" not in node_copies_module.ARGUMENTS

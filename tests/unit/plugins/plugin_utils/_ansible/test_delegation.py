@@ -22,10 +22,10 @@ read -r password
 echo "$password $*" | head -n 1 >> "$(dirname "$0")/logins"
 exit 255
 """
+ACTION_PLUGINS = Path(delegation.__file__).parents[3] / "tests" / "tools" / "action_plugins"
 TASKS = {
-    "lock": {"dbfleet.upgrade.node_lock": {"state_dir": "/unused", "run_id": "r1"}},
-    "info": {"dbfleet.upgrade.node_info": {"package": "couchdb", "program": "couchdb", "service": "couchdb"}},
-    "cleanup": {"dbfleet.upgrade.node_cleanup": {"state_dir": "/unused"}},
+    "lock": {"operation": {"name": "node_lock", "options": {"state_dir": "/unused", "run_id": "r1"}}},
+    "cleanup": {"operation": {"name": "node_cleanup", "options": {"state_dir": "/unused"}}},
 }
 
 
@@ -49,7 +49,11 @@ def test_each_delegate_gets_its_own_address_user_and_password(tmp_path, task):
     (tmp_path / "play.yml").write_text(json.dumps([play]))
 
     command = [Path(sys.executable).with_name("ansible-playbook"), "-i", "hosts.json", "play.yml"]
-    environment = {**os.environ, "ANSIBLE_COLLECTIONS_PATH": str(COLLECTIONS)}
+    environment = {
+        **os.environ,
+        "ANSIBLE_COLLECTIONS_PATH": str(COLLECTIONS),
+        "ANSIBLE_ACTION_PLUGINS": str(ACTION_PLUGINS),
+    }
     done = subprocess.run(command, cwd=tmp_path, env=environment, input="", capture_output=True, text=True, check=False)
 
     assert (tmp_path / "logins").exists(), done.stdout + done.stderr

@@ -48,7 +48,13 @@ def test_each_address_takes_its_route(tmp_path):
     }
 
     def get(host, path="/", **keywords):
-        return {"dbfleet.upgrade.http_info": {"url": f"http://{host}:{port}{path}"}, "register": "result", **keywords}
+        call = {"name": "http_info", "options": {"url": f"http://{host}:{port}{path}"}}
+        return {"operation": call, "register": "result", **keywords}
+
+    def get_in_background(**keywords):
+        """Only a module can be an async task."""
+        options = {"url": f"http://127.0.0.2:{port}/"}
+        return {"dbfleet.upgrade.haproxy_info": options, "register": "result", "async": 60, **keywords}
 
     tasks = [
         get("127.0.0.1"),
@@ -58,8 +64,8 @@ def test_each_address_takes_its_route(tmp_path):
         get("127.0.0.1"),
         get("127.0.0.2", environment={"LANG": "C"}),  # in a separate process
         get("127.0.0.1", become=True, become_exe="false"),
-        get("127.0.0.2", **{"async": 60, "poll": 1}),
-        get("127.0.0.2", become=True, ignore_errors=True, **{"async": 60}),
+        get_in_background(poll=1, failed_when=False),
+        get_in_background(become=True, ignore_errors=True),
         {"ansible.builtin.assert": {"that": ["result is failed", "'set become: false' in result.msg"]}},
         {"dbfleet.upgrade.influxdb_shard_space_info": {"host": "127.0.0.1", "port": port}, "failed_when": False},
         get("127.0.0.3", failed_when="'twin1, twin2 share it' not in result.msg"),
@@ -76,6 +82,7 @@ def test_each_address_takes_its_route(tmp_path):
     (tmp_path / "play.yml").write_text(json.dumps([play]))
     environment = {"PATH": os.environ["PATH"], "HOME": str(tmp_path), "LANG": "C.UTF-8"}
     environment["ANSIBLE_COLLECTIONS_PATH"] = str(Path(ssh_routes.__file__).parents[6])
+    environment["ANSIBLE_ACTION_PLUGINS"] = str(Path(ssh_routes.__file__).parents[3] / "tests/tools/action_plugins")
     command = [sys.executable, "-B", "-m", "ansible.cli.playbook", "-i", "hosts.json", "play.yml"]
     run = subprocess.run(command, cwd=tmp_path, env=environment, input="", capture_output=True, text=True, check=False)
     server.shutdown()

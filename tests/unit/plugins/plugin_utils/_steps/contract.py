@@ -47,8 +47,6 @@ def documentation():
 @cache
 def specification(name):
     """Return what a module passes to AnsibleModule. One that an action implements has only its documentation."""
-    if name in bundles.INTERNAL:  # its SPEC includes the options of its part on the controller
-        return import_module(f"ansible_collections.dbfleet.upgrade.plugins.module_utils._operations.{name}").SPEC
     module = f"ansible_collections.dbfleet.upgrade.plugins.modules.{name}"
     replaced = patch("ansible.module_utils.basic.AnsibleModule", side_effect=SystemExit)
     with replaced as constructor, suppress(SystemExit), warnings.catch_warnings():
@@ -70,6 +68,17 @@ def _documented(options):
 def argument_errors(name, arguments):
     """Return why the module would refuse these arguments."""
     return ArgumentSpecValidator(**specification(name)).validate(arguments).error_messages
+
+
+def step_specification(name):
+    """Return what a step may pass. An operation's SPEC includes the options of its part on the controller."""
+    if name in bundles.INTERNAL | bundles.PUBLIC:
+        return import_module(f"ansible_collections.dbfleet.upgrade.plugins.module_utils._operations.{name}").SPEC
+    return specification(name)
+
+
+def step_argument_errors(name, arguments):
+    return ArgumentSpecValidator(**step_specification(name)).validate(arguments).error_messages
 
 
 def result_errors(name, result):

@@ -30,7 +30,7 @@ class Modules:
         result = self.results[name]
         result = dict(result.pop(0) if isinstance(result, list) else result(arguments) if callable(result) else result)
         if collection == "dbfleet.upgrade":
-            errors = contract.argument_errors(name, arguments) + contract.result_errors(name, result)
+            errors = contract.step_argument_errors(name, arguments) + contract.result_errors(name, result)
             if errors:  # no step catches what pytest.fail raises
                 pytest.fail(f"{name}: {'; '.join(errors)}")
         return result

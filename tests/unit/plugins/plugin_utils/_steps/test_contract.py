@@ -17,7 +17,7 @@ PACKAGE = {"name": "influxdb", "version": "1.8.10", "dest": "/b"}
 def test_a_renamed_option_fails_the_test_of_its_caller(monkeypatch):
     fleet, _modules = scripted(Fleet, {"node_record": {}})
     fleet.record_open("influxdb", {})
-    options = contract.specification("node_record")["argument_spec"]
+    options = contract.step_specification("node_record")["argument_spec"]
     monkeypatch.setitem(options, "pending", options["open"])
     monkeypatch.delitem(options, "open")
     with pytest.raises(pytest.fail.Exception, match=r"node_record: open\. Supported parameters"):
