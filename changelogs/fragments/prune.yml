@@ -7,7 +7,7 @@ removed_features:
     Use ``fleet_request``, ``fleet_recovery``, ``fleet_safe_state``, ``fleet_selected_hosts``, ``influxdb_candidate`` and ``influxdb_unverified``.
   - The fact ``fleet_batch_sizes``, for a play with ``serial``. Import one of the playbooks.
   - influxdb_config - the option ``validate_with`` and the result ``candidate``. Use the module ``influxdb_rehearsal``.
-  - influxdb_data_check, influxdb_fingerprint, influxdb_legacy_fingerprint - the result ``skipped``. Use ``not_compared``.
+  - influxdb_data_check - the result ``skipped``. Use ``not_compared``.
   - The documentation fragment ``influxdb_folders``. Use ``influxdb_directories``.
   - The finding ids ``config-ifql``, ``config-set-twice``, ``password-in-names``, ``password-in-numbers`` and ``ssl-only``, which were
     no longer reported. Remove them from ``fleet_accept``, where they now cause the warning ``accept-unknown``.

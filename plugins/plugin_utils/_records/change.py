@@ -79,7 +79,7 @@ class SwapBackup(TypedDict):
 
 
 class Swap(ModuleResult, total=False):
-    """fleet_swap: the result of node_swap. A change without that module sets only outcome, downtime and notes."""
+    """fleet_swap: the result of node_swap. A change without that operation sets only outcome, downtime and notes."""
 
     finished: bool
     outcome: str  # also begun or rolled_back, which steps set
@@ -159,7 +159,7 @@ class ClientComparison(TypedDict):
 
 
 class Service(ModuleResult, total=False):
-    """fleet_service: the result of node_service. Its keys depend on the module's option state."""
+    """fleet_service: the result of node_service. Its keys depend on the option state."""
 
     findings: list[Finding]
     announced: list[Facts]
