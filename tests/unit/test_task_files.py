@@ -49,6 +49,11 @@ def test_no_step_is_repeated_by_its_task():
     assert steps
     repeated = {task["dbfleet.upgrade.fleet_step"]["step"] for task in steps if {"loop", "until"} & set(task)}
     without_facts = {
+        "cleanup.survey_peer",
+        "cloudant_db.read_checkpoints",
+        "fleet.read_peer_lock",
+        "fleet.read_peer_state",
+        "influxdb_rebalance.read_outside_lock",
         "fleet.run_command",
         "fleet.note_awaited_on_peer",
         "cloudant_db.read_vm_args",
