@@ -45,7 +45,6 @@ RARELY_CALLED = (
     "couchdb_compare",
     "couchdb_replication",
     "couchdb_views",
-    "fleet_status",
     "http_watch",
     "influxdb_cluster_rebalance",
     "influxdb_compare",

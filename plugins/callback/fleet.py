@@ -173,7 +173,7 @@ class CallbackModule(Callback):
             self._set_aside.add(event.host)
         elif not event.task.run_once:
             self._set_aside.discard(event.host)
-        if "quiet" in event.result:  # the result of fleet_report
+        if "quiet" in event.result:  # the result of a step that writes the report
             self._is_report_pending = bool(event.result.get("quiet"))
             self._is_reported = not self._is_report_pending
             if self._is_reported:

@@ -122,7 +122,7 @@ def _gap_in_counts(counts):
         if covered < buckets:
             return "%d of %d parts of the data" % (buckets - covered, buckets)
         return ""
-    # Callers of fleet_report may also give a fraction, a boolean or a word.
+    # An earlier report may also have a fraction, a boolean or a word.
     if _is_number(covered):
         is_complete = covered >= 1
     else:

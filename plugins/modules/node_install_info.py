@@ -36,7 +36,7 @@ options:
     type: str
     required: true
   relations:
-    description: The package's relationship fields, such as C(Depends), from M(dbfleet.upgrade.fleet_package).
+    description: The package's relationship fields, such as C(Depends).
     type: dict
     default: {}
   files:
@@ -45,7 +45,7 @@ options:
     elements: path
     default: []
   deb_members:
-    description: For each .deb that dpkg must be able to decompress, C(deb_members) as M(dbfleet.upgrade.fleet_package) returns it.
+    description: For each .deb that dpkg must be able to decompress, the names of its control and data members.
     type: list
     elements: str
     default: []
@@ -69,18 +69,10 @@ options:
     type: bool
     default: false
 seealso:
-  - module: dbfleet.upgrade.fleet_package
   - module: dbfleet.upgrade.node_package_info
 """
 
 EXAMPLES = r"""
-- name: Read the package
-  dbfleet.upgrade.fleet_package:
-    package:
-      file: influxdb_1.8.10_amd64.deb
-  delegate_to: localhost
-  register: package
-
 - name: Check that it can be installed
   dbfleet.upgrade.node_install_info:
     name: influxdb
@@ -169,7 +161,7 @@ pins:
   type: list
   elements: str
 refused:
-  description: The setting against each of the RV(dbfleet.upgrade.fleet_package#module:rpm_traits) that the node refuses.
+  description: The setting against each of the traits of an rpm that the node refuses.
   returned: on nodes with dpkg or rpm
   type: dict
 kept:

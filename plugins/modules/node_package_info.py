@@ -16,7 +16,7 @@ author:
 description:
   - Downloads the package with C(apt-get), C(dnf), C(yum) or C(zypper), without refreshing the package lists, reads it and removes it.
   - Takes the newest revision of O(version), and refuses an rpm that fails its repository's C(gpgcheck).
-  - Returns the same metadata as M(dbfleet.upgrade.fleet_package).
+  - Returns the same metadata as the controller reads from a package file.
   - Uses rpm if rpm installed the package, and otherwise deb.
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes
@@ -32,7 +32,6 @@ attributes:
     support: full
     description: The same in check mode. The download is temporary, but C(dnf), C(yum) and C(zypper) may renew their expired caches.
 seealso:
-  - module: dbfleet.upgrade.fleet_package
   - module: dbfleet.upgrade.node_package
 """
 

@@ -33,24 +33,15 @@ def run_module(name, **arguments):
     return json.loads(subprocess.check_output(command, input=json.dumps({"ANSIBLE_MODULE_ARGS": arguments}), text=True))
 
 
-def run_action(name, **arguments):
-    """Run a controller action through ansible-playbook, which stays the same when private names change."""
-    play = {"hosts": "localhost", "gather_facts": False, "tasks": [{f"dbfleet.upgrade.{name}": arguments}]}
-    with tempfile.NamedTemporaryFile("w", suffix=".yml") as playbook:
-        json.dump([play], playbook)
-        playbook.flush()
-        subprocess.run(
-            [sys.executable, "-m", "ansible", "playbook", playbook.name], input="", capture_output=True, check=True
-        )
-
-
 def write_plan_and_reports(tree, dest, scratch):
     inputs = json.loads((dest.parent / "fleet.json").read_text())
-    run_action("fleet_plan", **inputs, dest=str(scratch / "plan.json"))
+    released("plugins.plugin_utils._engine.planning").plan_run(
+        **inputs, dest=str(scratch / "plan.json"), check_mode=False
+    )
     shutil.copyfile(scratch / "plan.json", dest / "plan.json")
     for name in ("green", "mixed", "rollback"):
         inputs = json.loads((tree / "tests/fixtures/report" / f"{name}.json").read_text())
-        run_action("fleet_report", **inputs, dest=str(scratch))
+        released("plugins.plugin_utils._engine.reporting").write_run(str(scratch), check_mode=False, **inputs)
         (dest / f"report-{name}.json").write_text(json.dumps(json.loads((scratch / "report.json").read_text())) + "\n")
 
 

@@ -174,14 +174,11 @@ class Action(Base):
         try:
             return {**result, **self._run()}
         except FleetError as error:
-            return {**result, **self._failure(error)}
+            raise AnsibleActionFail(str(error)) from error
 
     def _run(self) -> Result:
         """Return the task's result. Initialize any state here: Ansible retries a task on the same instance."""
         raise NotImplementedError
-
-    def _failure(self, error: FleetError) -> Result:
-        raise AnsibleActionFail(str(error)) from error
 
     def _validate(self, spec: dict[str, Any], **rules: Any) -> Result:
         """Return the task's arguments, converted and with defaults."""
@@ -194,12 +191,3 @@ class Action(Base):
             return self.bundled_call(module, arguments)
         with hiding_file_content(self, module):
             return dict(self._execute_module(module_name=module, module_args=arguments, task_vars=self.task_vars))
-
-
-class ControllerAction(Action):
-    """An action that connects to no host. Like a module, it returns the facts of a FleetError."""
-
-    _requires_connection = False
-
-    def _failure(self, error: FleetError) -> Result:
-        return {"failed": True, **error.fields(), **error.facts}

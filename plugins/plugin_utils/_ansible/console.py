@@ -18,6 +18,11 @@ def show(text: str, color: str | None = None) -> None:
     Display().display(text, color=color, stderr=callback in JSON_CALLBACKS)
 
 
+def is_verbose() -> bool:
+    """Return whether the command line has -v."""
+    return bool(Display().verbosity)
+
+
 def is_compact() -> bool:
     """Return whether our callback hides the tasks."""
-    return C.DEFAULT_STDOUT_CALLBACK == "dbfleet.upgrade.fleet" and not Display().verbosity
+    return C.DEFAULT_STDOUT_CALLBACK == "dbfleet.upgrade.fleet" and not is_verbose()

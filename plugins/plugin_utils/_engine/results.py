@@ -54,7 +54,7 @@ class MarkedFinding(Finding):
 
 
 class NodeResults(Versions, total=False):
-    """An item of the option nodes of fleet_report."""
+    """One host's results, from which the report is built."""
 
     name: str
     cluster: str

@@ -14,13 +14,13 @@ from . import Facts, ModuleResult
 class PackageRequest(TypedDict, total=False):
     """A package that the controller must read."""
 
-    package: Facts  # that option of fleet_package
+    package: Facts  # one source in fleet_package
     version: str  # the one to expect, or "" for any
     arch: str  # only if it was given under an architecture
 
 
 class PackageInfo(ModuleResult, total=False):
-    """The result of fleet_package, or of node_package_info for a package in the node's repositories."""
+    """The metadata of a package that the controller has read, or the result of node_package_info."""
 
     source: str
     name: str
@@ -28,22 +28,22 @@ class PackageInfo(ModuleResult, total=False):
     path: str
     sha256: str
     checksum_verified: bool
-    signed_by: str
-    key_expired: str
-    rpm_traits: list[str]
-    deb_members: str
+    signed_by: str  # the fingerprint of the key whose signature was verified
+    key_expired: str  # a message, if that key has expired since
+    rpm_traits: list[str]  # what a node may refuse an rpm for: unsigned, md5
+    deb_members: str  # the names of the control and data members
     size: int
     installed_size: int
     version: str
     package_version: str
     arch: str
     manager: str
-    system: str
+    system: str  # the platform in an installer's file name
     relations: dict[str, str]
     files: list[str]
-    defaults: str
-    scripts: list[str]
-    conffiles: dict[str, str]
+    defaults: str  # the text of CouchDB's default.ini
+    scripts: list[str]  # config and postinst of CouchDB's Debian package
+    conffiles: dict[str, str]  # the text of each, by its path
 
     # If node_package_info has failed:
     reason: str
@@ -51,7 +51,7 @@ class PackageInfo(ModuleResult, total=False):
 
 
 class RequestedPackage(PackageInfo, total=False):
-    """A result of fleet_package, as a loop registers it."""
+    """A package that the controller has read, with its request."""
 
     item: PackageRequest
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The planner's input and result as JSON. The module fleet_plan documents them, and _plan/model.py validates them."""
+"""The planner's input and result as JSON. _plan/model.py validates them."""
 
 from __future__ import annotations
 
@@ -20,51 +20,51 @@ class Disk(TypedDict):
 
 
 class PlannerNode(TypedDict, total=False):
-    """An item of the option nodes."""
+    """A detected node. The planner gets them in inventory order."""
 
     name: str
-    machine: str
+    machine: str  # nodes that share one are refused
     cluster: str
-    rank: int
+    rank: int  # orders the nodes of a cluster, lower first
     product: str
     version: str
     target_version: str
-    package: PlanPackage | None
+    package: PlanPackage | None  # without it, the package checks are skipped
     accept: list[str]
     arch: str
     package_manager: str
     role: str
     path: str
     disk: Disk
-    snapshot_bytes: int
-    rollback_removed: bool
-    rolled_back: bool
+    snapshot_bytes: int  # the disk space that a snapshot may pin
+    rollback_removed: bool  # the backup of the last upgrade was removed
+    rolled_back: bool  # it already runs the version to which the rollback returns
     latest_upgrade: LatestUpgrade
-    has_outside_peers: bool
+    has_outside_peers: bool  # its cluster has members outside the run
     findings: list[Finding]
-    unfinished: Change | None
-    last: Change | None
-    moved: bool
+    unfinished: Change | None  # the interrupted change
+    last: Change | None  # the last finished change
+    moved: bool  # its data was already migrated
     reachable: bool
     reason: str  # why it is unreachable
     hooks: dict[str, str]
     hook_sha256: dict[str, str]  # of their files
-    revision: list[str]
-    footprint: list[str]
-    routine_footprint: list[str]
-    idle_footprint: list[str]
-    hold: str
-    full_backup: str
-    excluded: str
+    revision: list[str]  # the installed and the new package version, if only the revision changes
+    footprint: list[str]  # what the run does on the node besides the package
+    routine_footprint: list[str]  # the items that the compact plan leaves out
+    idle_footprint: list[str]  # in place of footprint, if the node keeps its version
+    hold: str  # due if the run is to hold the package, or held if it is also held already
+    full_backup: str  # the directory of the backup that the change relies on
+    excluded: str  # a reason to leave it unchanged, without stopping the run
     failed_phase: str
-    upgraded: bool
-    interrupted: bool
+    upgraded: bool  # an earlier run has brought it to its target
+    interrupted: bool  # an earlier run has only begun that
     hooks_pending: bool
     unverified: bool
 
 
 class PlannerOptions(TypedDict, total=False):
-    """The option options."""
+    """The settings of the run. Most are those of the variable fleet_KEY."""
 
     direction: str
     path: str | None
@@ -74,14 +74,14 @@ class PlannerOptions(TypedDict, total=False):
     wave_limit: int
     pause_after: int
     soak_time: int
-    deadline: int
+    deadline: int  # Unix time, or 0 for none
     wave_sizes: list[str]
     max_failures: str
     skip_refused: str
     rollback_run: list[str]
     rollback_version: str
-    rollback_command: str
-    omitted_options: list[str]
+    rollback_command: str  # without its hosts; remedies begin with it
+    omitted_options: list[str]  # those that the operator must add to that command
 
 
 class PlanStep(TypedDict):
@@ -155,9 +155,7 @@ class PlanRecord(TypedDict, total=False):
 
 
 class Planning(ModuleResult, total=False):
-    """The result of fleet_plan."""
+    """fleet_planning: the plan, or as msg why none could be made."""
 
     plan: PlanRecord
-    verdict: str
-    reason: str
-    table: str
+    verdict: str  # go, refused, or nothing if no node needs a change

@@ -27,7 +27,7 @@ class RunInfo(TypedDict, total=False):
 
 
 class ReportedRun(RunInfo, total=False):
-    """The option run of fleet_report."""
+    """The details of a run in its report."""
 
     plan_only: bool
     slice: str

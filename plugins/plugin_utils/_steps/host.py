@@ -120,6 +120,10 @@ class Host:
         self._modules.define(facts)
         self._rendered.cache.clear()  # a default may refer to a fact
 
+    def mark_changed(self) -> None:
+        """Report the step's task as changed, for a change that no module has made."""
+        self._modules.result["changed"] = True
+
     @property
     def dry_run(self) -> Host:
         """The same host, whose modules run in check mode and do not count as changes."""

@@ -15,7 +15,6 @@ from .._records.container import ContainerResult
 from .._records.full_backup import CopiedBackup
 from .._records.node import LockResult, Slurped, StateInfo
 from .._records.packages import InstallInfo, PackageInfo, StagedPackage
-from .._records.plan import Planning
 
 R = TypeVar("R", bound=ModuleResult)
 
@@ -28,8 +27,6 @@ class Module(Generic[R]):
     record: type[R]
 
 
-FLEET_PACKAGE = Module("fleet_package", PackageInfo)
-FLEET_PLAN = Module("fleet_plan", Planning)
 NODE_BACKUP = Module("node_backup", CopiedBackup)
 NODE_CONTAINER = Module("node_container", ContainerResult)
 NODE_COPIES = Module("node_copies", Copies)

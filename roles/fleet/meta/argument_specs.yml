@@ -26,7 +26,7 @@ argument_specs:
       fleet_package:
         description:
           - The package or binary archive of the target version, as a path on the controller or a URL.
-          - Or a dictionary with C(file), C(url), C(repository) or C(image), as described in M(dbfleet.upgrade.fleet_package).
+          - Or a dictionary with C(file), C(url), C(repository) or C(image), and the options that C(docs/packages.md) lists.
           - For a mixed fleet, a dictionary with one of these forms under each of C(deb) and C(rpm), or under each architecture, such as C(amd64)
             and C(arm64). Either dictionary can be inside the other.
           - A newer package revision of the running version, such as C(1.12.4-2) after C(1.12.4-1), is installed like any other upgrade.
@@ -409,7 +409,7 @@ argument_specs:
       - For path roles. Sets C(fleet_installer) to its path.
     options:
       fleet_packages:
-        description: Results of M(dbfleet.upgrade.fleet_package); C(new) is the installer.
+        description: The metadata of the packages; C(new) is the installer.
         type: dict
       fleet_state_dir: *state_dir
   installable:
@@ -419,7 +419,7 @@ argument_specs:
       - For path roles. Adds to C(fleet_findings), and lists the packages that must be removed in C(fleet_displaced).
     options:
       fleet_offer:
-        description: The package, as M(dbfleet.upgrade.fleet_package) or M(dbfleet.upgrade.node_package_info) describes it.
+        description: The metadata of the package.
         type: dict
         required: true
       fleet_replaced:
@@ -457,7 +457,7 @@ argument_specs:
             type: str
             required: true
       fleet_packages:
-        description: Results of M(dbfleet.upgrade.fleet_package) as C(new) and C(old). An empty one is looked up on the node.
+        description: The metadata of the packages, as C(new) and C(old). An empty one is looked up on the node.
         type: dict
       fleet_target_version:
         description: The new version.

@@ -9,15 +9,14 @@ from __future__ import annotations
 import json
 import os
 import re
+import shutil
 import subprocess
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
-from ansible.playbook.task import Task
 
-from ansible_collections.dbfleet.upgrade.plugins.action import fleet_plan, fleet_report
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_state
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import planning, reporting
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.modules import test_influxdb_legacy_fingerprint as legacy
 
@@ -29,30 +28,23 @@ pytestmark = pytest.mark.parametrize(
 )
 
 
-def run_action(plugin, **arguments):
-    task = Task()
-    task.args, task.check_mode, task.async_val = arguments, False, 0
-    action = plugin.ActionModule(task, SimpleNamespace(_shell=SimpleNamespace(tmpdir=None)), None, None, None, None)
-    result = action.run(task_vars={})
-    assert not result.get("failed"), result
-    return result
-
-
-def test_a_saved_plan_admits_the_same_fleet_only(release):
+def test_a_saved_plan_admits_the_same_fleet_only(release, tmp_path):
     inputs = {**json.loads((RELEASED / "fleet.json").read_text()), "saved": str(release / "plan.json")}
-    assert run_action(fleet_plan, **inputs)["verdict"] == "go"
+    inputs.update(dest=str(tmp_path / "plan.json"), check_mode=False)
+    assert planning.plan_run(**inputs)["verdict"] == "go"
     inputs["nodes"][0]["package"]["sha256"] = "b" * 64
-    assert run_action(fleet_plan, **inputs)["verdict"] == "refused"
+    assert planning.plan_run(**inputs)["verdict"] == "refused"
 
 
 @pytest.mark.parametrize("name", ["green", "mixed", "rollback"])
 def test_a_report_renders(release, name, tmp_path):
     source = release / f"report-{name}.json"
     stored = json.loads(source.read_text())
-    result = run_action(fleet_report, source=str(source), dest=str(tmp_path))
+    shutil.copyfile(source, tmp_path / "report.json")
+    result = reporting.render_again(str(tmp_path), check_mode=False)
     assert result["ok"] == stored["ok"]
-    for form in ("html", "markdown", "junit"):
-        assert stored["nodes"][0]["name"] in Path(result[form]).read_text()
+    for file in ("report.html", "report.md", "junit.xml"):
+        assert stored["nodes"][0]["name"] in (tmp_path / file).read_text()
 
 
 def test_a_legacy_fingerprint_is_a_usable_baseline(release, tmp_path):

@@ -16,8 +16,9 @@ from ....module_utils._errors import FleetError, error_in
 from ..._node import packages
 from ..._node.sources import PLATFORM_PROBE, package_sources, packages_of
 from ..._records.packages import PackageInfo, RequestedPackage
-from ..._steps.modules import FLEET_PACKAGE, NODE_PACKAGE
+from ..._steps.modules import NODE_PACKAGE
 from ..._versions import same
+from .. import package_files
 from .scope import Restore
 
 
@@ -66,7 +67,7 @@ def _read(node: Restore, version: str) -> PackageInfo:
     settings["rollback_package"] = {}
     results: list[RequestedPackage] = []
     for source in package_sources(settings, "package"):
-        result = node.host.attempt(FLEET_PACKAGE, package=source.options, cache_dir=node.run.settings["cache_dir"])
+        result = package_files.read(node.host, source.options, node.run.settings["cache_dir"])
         results.append({**result, "item": {"package": source.options, "version": ""}})
     if not results:
         return {}

@@ -14,6 +14,7 @@ from __future__ import annotations
 from datetime import datetime, timezone
 from typing import Any
 
+from ....module_utils._errors import FleetError
 from ....module_utils._product_names import product_of
 from ..._ansible import console
 from ..._ansible.invocation import given_options
@@ -24,9 +25,8 @@ from ..._records.packages import PackageRequest, RequestedPackage
 from ..._records.plan import PlannerNode, PlannerOptions, Planning
 from ..._records.run import HostSelection, RunInfo, RunSettings
 from ..._steps.errors import reason
-from ..._steps.modules import FLEET_PACKAGE, FLEET_PLAN
 from ..._versions import is_later
-from .. import refused_upgrades, waves
+from .. import package_files, planning, refused_upgrades, waves
 from ..backup_plan import BackupPlan
 from ..detection import plan_nodes
 from ..packages import architecture_errors
@@ -159,14 +159,10 @@ def _selection(fleet: Fleet) -> HostSelection:
 
 
 def _read_package(fleet: Fleet, request: PackageRequest) -> RequestedPackage:
-    """Return the result of fleet_package, also if it failed, with the request as its item."""
-    result = fleet.host.attempt(
-        FLEET_PACKAGE,
-        package=request["package"],
-        cache_dir=fleet.run.settings["cache_dir"],
-        expect_version=request["version"],
-        allow_expired_key=True,  # preflight reports it
-    )
+    """Return a package's metadata or error, with the request as its item."""
+    cache_dir = fleet.run.settings["cache_dir"]
+    # Preflight reports an expired key.
+    result = package_files.read(fleet.host, request["package"], cache_dir, request["version"], allows_expired_key=True)
     return {**result, "item": request}
 
 
@@ -223,7 +219,7 @@ def _note_refusal(fleet: Fleet, nodes: list[PlannerNode]) -> None:
 
 
 def _call_planner(fleet: Fleet, nodes: list[PlannerNode]) -> Planning:
-    """Return the result of fleet_plan, also if it failed."""
+    """Return the plan, or the error that keeps it from being made."""
     run = fleet.run
     settings = run.settings
     if settings["rollback_run"]:
@@ -257,4 +253,7 @@ def _call_planner(fleet: Fleet, nodes: list[PlannerNode]) -> Planning:
     elif settings["plan"]:
         saved_file = settings["plan"]
     dest = f"{settings['report_dir']}/plan.json"
-    return fleet.host.attempt(FLEET_PLAN, nodes=nodes, options=options, saved=saved_file, artifact=artifact, dest=dest)
+    try:
+        return planning.plan_run(nodes, options, dest, fleet.host.check_mode, saved=saved_file, artifact=artifact)
+    except FleetError as error:
+        return {"msg": str(error)}

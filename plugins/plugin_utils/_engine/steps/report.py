@@ -19,6 +19,7 @@ from ..._records.run import ReportedRun
 from ..._report import earlier, files, out_of_service
 from ..._report.model import build
 from ..._steps.scope import flag
+from .. import reporting
 from ..results import blamed, progress_nodes, refuse_lost_in_stage, report_nodes, unfinished_nodes
 from ..start import refusal
 from . import absent_nodes
@@ -64,13 +65,13 @@ def report_progress(fleet: Fleet, under_way: Sequence[str]) -> None:
     """Write the report that remains if the run is killed before its next wave. A killed job may keep only its log."""
     plan = fleet.run.plan
     absent = absent_nodes.for_report(fleet, plan, under_way)
-    fleet.host.call(
-        "fleet_report",
-        dest=fleet.run.settings["report_dir"],
+    reporting.write_run(
+        fleet.run.settings["report_dir"],
+        fleet.host.check_mode,
         run={**_run_record(fleet, is_unfinished=True), "out_of_service": absent},
         plan=plan,
         nodes=progress_nodes(fleet.host.hostvars, plan, under_way),
-        quiet=True,
+        is_quiet=True,
     )
     if leaving := out_of_service.narrowed(absent, lambda name: name in under_way):
         console.show("\n".join(out_of_service.lines(leaving, is_ahead=True)))
@@ -108,14 +109,14 @@ def _report(fleet: Fleet, plan: PlanRecord) -> Facts:
     accepted = []
     if plan.get("nodes"):
         accepted = given_entries(fleet)
-    result = fleet.host.call(
-        "fleet_report",
-        dest=run.settings["report_dir"],
+    result = reporting.write_run(
+        run.settings["report_dir"],
+        fleet.host.check_mode,
         run={**_run_record(fleet), "out_of_service": absent_nodes.for_report(fleet, plan)},
         plan=plan,
         nodes=nodes,
         accept=accepted,
-        quiet=not plan,
+        is_quiet=not plan,
     )
     return {**result, **artifact(run.start["job"], result["artifact"])}
 
@@ -127,8 +128,8 @@ def render_report(fleet: Fleet) -> Facts:
     if not sources:
         sources = [variables[name] for name in variables if name.startswith("fleet_artifact_")]
     if not sources:
-        return fleet.host.call("fleet_report", source=f"{fleet.report_dir}/report.json", dest=fleet.report_dir)
-    result = fleet.host.call("fleet_report", merge=sources, dest=fleet.report_dir)
+        return reporting.render_again(fleet.report_dir, fleet.host.check_mode)
+    result = reporting.write_merged(fleet.report_dir, fleet.host.check_mode, sources)
     return {**result, "merged": True, **artifact("fleet_merged", result["artifact"])}
 
 

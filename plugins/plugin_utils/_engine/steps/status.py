@@ -14,8 +14,10 @@ from ..._node import live_process
 from ..._node.fleet import Fleet
 from ..._records import Facts
 from ..._status.backups import FAIL_STRICT
+from ..._status.hops import select_hops
 from ..._status.node import Status, node_status, objections
 from ..._steps.modules import NODE_STATE_INFO
+from .. import status_output
 from ..absence import Found
 from . import absent_nodes, selection, status_backups
 from .report import artifact
@@ -78,17 +80,12 @@ def report_status(fleet: Fleet) -> Facts:
     for name in hosts:
         nodes += fleet.host.hostvars[name][selection.RESULTS]
     absent = absent_nodes.for_status(fleet, hosts)
-    hops = as_list(fleet.variables["fleet_hops"])
-    result = fleet.host.call(
-        "fleet_status",
-        nodes=nodes,
-        backups=status_backups.for_status(fleet, hosts),
-        strict=fleet.status_strict,
-        dest=fleet.report_dir,
-        hops=hops,
-        out_of_service=absent,
-    )
-    return {**result, **artifact("dbfleet_status", result["status"])}
+    status = status_output.document(nodes, status_backups.for_status(fleet, hosts), absent)
+    status_output.show(status, fleet.status_strict)
+    if fleet.report_dir and not fleet.host.check_mode:
+        status_output.write(status, fleet.report_dir)
+    hops = [str(hop) for hop in as_list(fleet.variables["fleet_hops"])]
+    return {"status": status, "hops": select_hops(status["nodes"], hops), **artifact("dbfleet_status", status)}
 
 
 def require_healthy(fleet: Fleet) -> None:

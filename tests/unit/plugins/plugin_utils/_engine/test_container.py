@@ -6,10 +6,10 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.action.fleet_package import _image
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.container_checks import of_container
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.detection import _plan_node, is_in_container
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.package_files import _image
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.container import check, require_same_image
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import containers, images
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import package_facts

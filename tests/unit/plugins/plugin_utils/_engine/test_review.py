@@ -14,7 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps impo
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages, finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import artifact
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action import test_fleet_plan as action
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine import test_planning as planner
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
 DAMAGED, PARTIAL = "data-damaged", "verification-partial"
@@ -25,13 +25,13 @@ def blocker(id_, shard=1):
 
 
 def node(name, *findings, **facts):
-    return action.node(
+    return planner.node(
         name, cluster=name, findings=list(findings), accept=[DAMAGED, PARTIAL, "node-unreachable"], **facts
     )
 
 
 def save(*nodes, **options):
-    return artifact({"ok": True, "outcome": "", "verdict": ""}, action.run(*nodes, options=options)["plan"])
+    return artifact({"ok": True, "outcome": "", "verdict": ""}, planner.run(*nodes, options=options)["plan"])
 
 
 def bound(saved, accept):
@@ -81,7 +81,7 @@ def test_a_host_variable_is_not_widened_to_the_fleet():
 
 @pytest.mark.parametrize(("name", "shard", "verdict"), [("a", 1, "go"), ("a", 2, "refused"), ("b", 1, "refused")])
 def test_preflight_accepts_only_what_was_shown(name, shard, verdict):
-    result = action.run(node(name, blocker(DAMAGED, shard)), artifact=save(node("a", blocker(DAMAGED)), node("b")))
+    result = planner.run(node(name, blocker(DAMAGED, shard)), artifact=save(node("a", blocker(DAMAGED)), node("b")))
     assert result["verdict"] == verdict
     assert ("new plan" in result["plan"]["findings"][0]["remedy"]) == (verdict == "refused")
 
@@ -114,15 +114,15 @@ def test_a_missing_plan_is_bad_input():
 def test_the_plan_runs_without_its_lost_canary():
     saved = save(node("a"), node("b"), canary=1)
     for nodes in ([node("b")], [node("a", reachable=False, version=""), node("b")]):
-        assert action.run(*nodes, options={"canary": 1}, artifact=saved)["plan"]["waves"] == [["b"]]
+        assert planner.run(*nodes, options={"canary": 1}, artifact=saved)["plan"]["waves"] == [["b"]]
 
 
 @pytest.mark.parametrize(("version", "state"), [("1.3.9", "refused"), ("1.4.3", "nothing")])
 def test_a_node_that_the_plan_left_out_is_not_changed(version, state):
     saved = save(node("a", reachable=False, version=""), node("b"))
-    plan = action.run(node("a", version=version), node("b"), artifact=saved)["plan"]
+    plan = planner.run(node("a", version=version), node("b"), artifact=saved)["plan"]
     assert (plan["waves"], plan["nodes"][0]["state"]) == ([["b"]], state)
-    assert "left it out" in action.run(node("a"), artifact=saved)["reason"]
+    assert "left it out" in planner.run(node("a"), artifact=saved)["plan"]["verdict_reason"]
 
 
 def test_staging_refuses_another_damaged_shard():
@@ -157,12 +157,12 @@ def test_a_hook_that_is_edited_after_the_approval_refuses_the_run(tmp_path, hook
     file = tmp_path / "hook.yml"
     file.write_text("- ansible.builtin.ping:\n")
     saved = save(node_with_hook(hook, file))
-    assert action.run(node_with_hook(hook, file), artifact=saved)["verdict"] == "go"
+    assert planner.run(node_with_hook(hook, file), artifact=saved)["verdict"] == "go"
 
     file.write_text("- ansible.builtin.reboot:\n")
-    result = action.run(node_with_hook(hook, file), artifact=saved)
+    result = planner.run(node_with_hook(hook, file), artifact=saved)
     assert result["verdict"] == "refused"
-    assert f"The {hook} hook of a was edited (hook.yml)" in result["reason"]
+    assert f"The {hook} hook of a was edited (hook.yml)" in result["plan"]["verdict_reason"]
 
 
 @pytest.mark.parametrize(
@@ -192,22 +192,24 @@ def test_a_plan_approves_the_files_that_a_hook_includes(tmp_path, monkeypatch, t
         return node_with_hook("before_node", tmp_path / name / "hook.yml")
 
     saved = save(checkout("planned", "approved"))
-    assert action.run(checkout("same", "approved"), artifact=saved)["verdict"] == "go"
-    assert "a file that it includes" in action.run(checkout("other", "edited"), artifact=saved)["reason"]
+    assert planner.run(checkout("same", "approved"), artifact=saved)["verdict"] == "go"
+    assert (
+        "a file that it includes" in planner.run(checkout("other", "edited"), artifact=saved)["plan"]["verdict_reason"]
+    )
 
 
 def test_a_plan_does_not_approve_a_hook_that_it_could_not_read(tmp_path):
     file = tmp_path / "hook.yml"
     saved = save(node_with_hook("always", file))
     file.write_text("- ansible.builtin.reboot:\n")
-    assert action.run(node_with_hook("always", file), artifact=saved)["verdict"] == "refused"
+    assert planner.run(node_with_hook("always", file), artifact=saved)["verdict"] == "refused"
 
 
 def test_a_plan_of_an_earlier_release_binds_only_the_names_of_its_hooks(tmp_path):
     file = tmp_path / "hook.yml"
     file.write_text("- ansible.builtin.ping:\n")
     current = node_with_hook("always", file)
-    plan = action.run(current)["plan"]
+    plan = planner.run(current)["plan"]
     del plan["nodes"][0]["hook_sha256"]
     saved = artifact({"ok": True, "outcome": "", "verdict": ""}, plan)
-    assert action.run(current, artifact=saved)["verdict"] == "go"
+    assert planner.run(current, artifact=saved)["verdict"] == "go"

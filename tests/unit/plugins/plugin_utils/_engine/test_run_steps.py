@@ -66,11 +66,11 @@ def test_hooks_stay_pending_for_the_next_run_after_a_failure(status, failed, pen
     ("verdict", "plan_only", "check_mode", "planned"),
     [("ok", "no", False, ["a"]), ("ok", "yes", False, []), ("ok", "no", True, []), ("refused", "no", False, [])],
 )
-def test_a_preview_or_a_refused_plan_changes_no_node(verdict, plan_only, check_mode, planned):
+def test_a_preview_or_a_refused_plan_changes_no_node(verdict, plan_only, check_mode, planned, monkeypatch):
     settings = {**dict.fromkeys(RunSettings.__annotations__, ""), "plan_only": plan_only}
     run = {"fleet_settings": settings, "fleet_selected_hosts": []}
-    results = {"fleet_plan": {"verdict": verdict, "plan": PLAN}}
-    fleet, _modules = node(results, run=run, check_mode=check_mode, fleet_path="auto")
+    monkeypatch.setattr(controller.planning, "plan_run", lambda *_inputs, **_saved: {"verdict": verdict, "plan": PLAN})
+    fleet, _modules = node(run=run, check_mode=check_mode, fleet_path="auto")
     controller.plan(fleet)
     assert fleet.run.planned == planned
 

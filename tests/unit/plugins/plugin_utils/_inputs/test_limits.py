@@ -10,18 +10,18 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.action import fleet_plan
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits, _node_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant_local import host
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _toml
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan import loading
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files, model
 
 
 @pytest.mark.parametrize(
     ("read", "limit"),
     [
-        (fleet_plan.load_file, _limits.DOCUMENT),
+        (loading.load_file, _limits.DOCUMENT),
         (lambda path: files.read(Path(path)), _limits.DOCUMENT),
         (_node_info.file, _limits.CONFIGURATION),
         (host.read, _limits.CONFIGURATION),
@@ -39,7 +39,7 @@ def test_deep_nesting_is_refused(tmp_path):
     path = tmp_path / "deep.json"
     path.write_text("[" * 500000)
     with pytest.raises(FleetError, match="cannot be read"):
-        fleet_plan.load_file(str(path))
+        loading.load_file(str(path))
     with pytest.raises(FleetError, match="not JSON"):
         model.load(files.read(path), "report.json")
 

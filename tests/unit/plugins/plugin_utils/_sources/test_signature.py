@@ -15,7 +15,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocking_findings, of_signatures
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._sources.signature import verify
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action import test_fleet_package as task
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine import test_package_files as task
 
 REAL, home = task.REAL, task.home
 pytestmark = pytest.mark.skipif(not shutil.which("gpg"), reason="needs gpg")
@@ -76,7 +76,7 @@ def test_a_subkey_that_has_expired(gpg, tmp_path):
     (tmp_path / "asc").write_bytes(in_time)
     package = {"file": str(REAL), "signing_key": str(tmp_path / "key"), "signature": str(tmp_path / "asc")}
     assert "expired on 2020-12-31" in task.run(package)["msg"]
-    found = of_signatures([task.run(package, allow_expired_key=True)])
+    found = of_signatures([task.run(package, allows_expired_key=True)])
     assert blocking_findings(found, []) and not blocking_findings(
         found, re.findall(r"add (\S+) to", found[0]["remedy"])
     )

@@ -22,6 +22,7 @@ class Modules:
 
     def __init__(self, results):
         self.results, self.calls = results, []
+        self.result = {"changed": False}
         self.together = []
 
     def run(self, module, arguments, dry_run, delegate):

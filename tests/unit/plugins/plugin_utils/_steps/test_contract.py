@@ -30,7 +30,6 @@ def test_a_renamed_option_fails_the_test_of_its_caller(monkeypatch):
         ("node_hold", {"state": "stopped"}, {}, "missing: service"),
         ("node_hold", {"state": "paused"}, {}, "must be one of"),
         ("node_lock", {"run_id": "r", "ttl": "long"}, {}, "convert to int"),
-        ("fleet_status", {}, {}, "missing required arguments"),
         ("node_copies", COPY, {"size": 1}, "node_copies.size is not documented"),
         ("node_copies", COPY, {"bytes": "1"}, "node_copies.bytes is documented as int"),
         ("node_copies", COPY, {"files": ["/a"]}, "files[] is documented as dict"),

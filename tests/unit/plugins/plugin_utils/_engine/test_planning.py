@@ -2,23 +2,19 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The task fleet_plan: what it shows, writes and returns."""
+"""Planning a run: what it shows, writes and returns."""
 
 from __future__ import annotations
 
 import json
+import tempfile
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from ansible.errors import AnsibleActionFail
-from ansible.playbook.task import Task
 
-from ansible_collections.dbfleet.upgrade.plugins.action import fleet_plan
-
-# An unused connection.
-CONNECTION = SimpleNamespace(_shell=SimpleNamespace(tmpdir=None))
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import planning
 
 
 class Name(str):
@@ -41,29 +37,19 @@ def node(name: str, **facts: Any) -> dict[str, Any]:
     }
 
 
-def run(
-    *nodes: dict[str, Any], check_mode: bool = False, options: dict[str, Any] | None = None, **arguments: Any
-) -> dict[str, Any]:
-    task = Task()
-    task.args = {"nodes": list(nodes), "options": options or {}, **arguments}
-    task.check_mode = check_mode
-    task.async_val = 0
-    action = fleet_plan.ActionModule(
-        task, connection=CONNECTION, play_context=None, loader=None, templar=None, shared_loader_obj=None
-    )
-    action._load_name = "fleet_plan"
-    result: dict[str, Any] = action.run(task_vars={})
-    return result
+def run(*nodes, check_mode=False, options=None, dest=None, **approved):
+    with tempfile.TemporaryDirectory() as scratch:
+        return planning.plan_run(nodes, options or {}, dest or f"{scratch}/plan.json", check_mode, **approved)
 
 
 def test_the_plan_is_shown_written_and_returned(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     dest = tmp_path / "new" / "plan.json"
     result = run(node("a"), node("b"), dest=str(dest))
-    assert (result["changed"], result["verdict"]) == (False, "go")
+    assert result["verdict"] == "go"
     assert result["plan"]["waves"] == [["a"], ["b"]]
     assert json.loads(dest.read_text()) == result["plan"]
-    assert result["reason"] == result["plan"]["verdict_reason"] == "2 nodes to be upgraded to 1.4.3 in 2 waves."
-    assert result["table"].partition("Release notes")[0] in capsys.readouterr().out
+    assert result["plan"]["verdict_reason"] == "2 nodes to be upgraded to 1.4.3 in 2 waves."
+    assert result["plan"]["verdict_reason"] in capsys.readouterr().out
     assert [path.name for path in dest.parent.iterdir()] == ["plan.json"]
 
 
@@ -83,9 +69,8 @@ def test_the_plan_refers_only_to_a_report_that_is_written(check_mode, hint, caps
     assert hint in capsys.readouterr().out
 
 
-def test_a_refusal_does_not_fail_the_task(tmp_path: Path) -> None:
+def test_a_refusal_is_no_error(tmp_path: Path) -> None:
     result = run(node("a", version="0.8.3"), dest=str(tmp_path / "plan.json"))
-    assert not result.get("failed")
     assert (result["verdict"], result["plan"]["waves"]) == ("refused", [])
     assert (tmp_path / "plan.json").exists()
 
@@ -109,8 +94,8 @@ def test_a_saved_plan_that_does_not_fit_is_refused(tmp_path: Path) -> None:
     run(node("a"), dest=str(saved))
     result = run(node("a", version="1.3.8"), saved=str(saved), dest=str(tmp_path / "new.json"))
     assert (result["verdict"], result["plan"]["verdict"], result["plan"]["waves"]) == ("refused", "refused", [])
-    assert "no longer matches the fleet: a ran 1.3.9 and runs 1.3.8. What to do: save and review" in result["reason"]
-    assert result["reason"].split()[-1] in result["table"]
+    reason = result["plan"]["verdict_reason"]
+    assert "no longer matches the fleet: a ran 1.3.9 and runs 1.3.8. What to do: save and review" in reason
 
 
 @pytest.mark.parametrize("content", [None, "", "[]", "{}", "{", '{"schema": 1}', "\xff"])
@@ -118,17 +103,14 @@ def test_a_saved_plan_that_cannot_be_read_is_a_failure(tmp_path: Path, content: 
     saved = tmp_path / "plan.json"
     if content is not None:
         saved.write_text(content, encoding="latin-1")
-    result = run(node("a"), saved=str(saved))
-    assert result["failed"]
-    assert "saved plan" in result["msg"]
-    assert "What to do: " in result["msg"]
+    with pytest.raises(FleetError, match=r"saved plan.*What to do: "):
+        run(node("a"), saved=str(saved))
 
 
 def test_a_directory_that_cannot_be_written_is_a_failure(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
-    result = run(node("a"), dest=str(tmp_path / "file" / "plan.json"))
-    assert result["failed"]
-    assert "fleet_report_dir" in result["msg"]
+    with pytest.raises(FleetError, match="fleet_report_dir"):
+        run(node("a"), dest=str(tmp_path / "file" / "plan.json"))
 
 
 @pytest.mark.parametrize("target", ["", "newest"])
@@ -137,12 +119,28 @@ def test_an_invalid_target_is_refused(target: str) -> None:
 
 
 def test_invalid_nodes_fail() -> None:
-    result = run(node("a"), node("a"))
-    assert result["failed"]
-    assert "given twice" in result["msg"]
+    with pytest.raises(FleetError, match="given twice"):
+        run(node("a"), node("a"))
 
 
 @pytest.mark.parametrize("options", [{"canary": "many"}, {"direction": "sideways"}, {"colour": "red"}])
 def test_invalid_options_fail(options: dict[str, Any]) -> None:
-    with pytest.raises(AnsibleActionFail):
+    with pytest.raises(FleetError, match=next(iter(options))):
         run(node("a"), options=options)
+
+
+def test_a_saved_plan_may_have_accepted_a_finding_that_no_longer_exists(tmp_path: Path) -> None:
+    saved = str(tmp_path / "plan.json")
+    removed = {"id": "ssl-only", "severity": "blocker", "message": "Only HTTPS", "remedy": ""}
+    run(node("a", accept=["ssl-only"], findings=[removed]), dest=saved)
+    plan = run(node("a", accept=["ssl-only"]), saved=saved)["plan"]
+    assert plan["verdict"] == "go"
+    assert {finding["severity"] for finding in plan["findings"]} <= {"warning", "info"}
+
+
+def test_the_home_directory_is_expanded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.chdir(tmp_path)
+    run(node("a"), dest="~/reports/plan.json")
+    assert (tmp_path / "reports" / "plan.json").exists()
+    assert run(node("a"), saved="~/reports/plan.json")["verdict"] == "go"

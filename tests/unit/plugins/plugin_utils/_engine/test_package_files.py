@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The task fleet_package, with a server on the loopback."""
+"""Reading a package on the controller, with a server on the loopback."""
 
 from __future__ import annotations
 
@@ -14,18 +14,17 @@ import threading
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
 from ansible import context
-from ansible.errors import AnsibleActionFail
-from ansible.playbook.task import Task
 
-from ansible_collections.dbfleet.upgrade.plugins.action.fleet_package import ActionModule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import package_files
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
-REAL = Path(__file__).parents[3] / "fixtures" / "packages" / "influxdb_1.4.3_amd64.deb"
+REAL = Path(__file__).parents[4] / "fixtures" / "packages" / "influxdb_1.4.3_amd64.deb"
 DIGEST = hashlib.sha256(REAL.read_bytes()).hexdigest()
 CONFIG = "/etc/influxdb/influxdb.conf"
 RESPONSES = {
@@ -34,20 +33,11 @@ RESPONSES = {
     "/unsized.deb": "\r\n" + "x" * 200,
 }
 
-# An unused connection.
-CONNECTION = SimpleNamespace(_shell=SimpleNamespace(tmpdir=None))
 
-
-def run(package: dict[str, Any], check_mode: bool = False, **arguments: Any) -> dict[str, Any]:
-    task = Task()
-    task.args = {"package": package, **arguments}
-    task.check_mode = check_mode
-    task.async_val = 0
-    action = ActionModule(
-        task, connection=CONNECTION, play_context=None, loader=None, templar=None, shared_loader_obj=None
-    )
-    action._load_name = "fleet_package"
-    result: dict[str, Any] = action.run(task_vars={})
+def run(package, check_mode=False, cache_dir=None, **arguments):
+    fleet, modules = scripted(Fleet, check_mode=check_mode)
+    result = package_files.read(fleet.host, package, cache_dir, **arguments)
+    assert modules.result["changed"] == result["changed"]
     return result
 
 
@@ -102,8 +92,7 @@ def server(asked: list[str]) -> Iterator[str]:
 def test_a_file() -> None:
     result = run(
         {"file": str(REAL), "sha256": DIGEST.upper()},
-        expect_name="influxdb",
-        expect_version="1.4.3",
+        version="1.4.3",
     )
     assert not result.get("failed")
     assert {key: result[key] for key in result if key not in ("conffiles", "installed_size", "files")} == {
@@ -141,7 +130,7 @@ def test_a_file_in_the_home_directory(monkeypatch: pytest.MonkeyPatch, tmp_path:
 
 
 def test_a_repository_is_left_to_the_node() -> None:
-    assert run({"repository": "influxdb"}, expect_name="influxdb") == {
+    assert run({"repository": "influxdb"}) == {
         "changed": False,
         "source": "repository",
         "name": "influxdb",
@@ -167,11 +156,9 @@ def test_a_download_is_kept(server: str, asked: list[str], tmp_path: Path, check
         ({"file": "/nonexistent/x.deb"}, {}, "/nonexistent/x.deb cannot be read"),
         ({"file": "/nonexistent/x.deb", "sha256": "0" * 64}, {}, "/nonexistent/x.deb cannot be read"),
         ({"file": __file__}, {}, "is not a package"),
-        ({"file": str(REAL)}, {"expect_name": "telegraf"}, "The package's name is influxdb. Expected: telegraf"),
-        ({"file": str(REAL)}, {"expect_version": 1.10}, "expect_version is the number 1.1, not a version"),
-        ({"file": str(REAL)}, {"expect_version": "1.4.2"}, "The package's version is 1.4.3. Expected: 1.4.2"),
+        ({"file": str(REAL)}, {"version": 1.10}, "expect_version is the number 1.1, not a version"),
+        ({"file": str(REAL)}, {"version": "1.4.2"}, "The package's version is 1.4.3. Expected: 1.4.2"),
         ({"repository": "influxdb; reboot"}, {}, "not a valid package name"),
-        ({"repository": "influxdb"}, {"expect_name": "telegraf"}, "The package's name is influxdb. Expected: telegraf"),
         (
             {"url": "ftp://me:secret@example.com/x.deb", "sha256": DIGEST},
             {},
@@ -228,8 +215,9 @@ def test_a_digest_that_does_not_fit_the_download_names_both(server: str, tmp_pat
     ],
 )
 def test_exactly_one_source_is_given(package: dict[str, Any]) -> None:
-    with pytest.raises(AnsibleActionFail):
-        run(package)
+    result = run(package)
+    assert result["failed"]
+    assert "package" in result["msg"]
 
 
 @pytest.mark.parametrize("package", [str(REAL), REAL.as_uri(), f"file={REAL}", f'{{"file": "{REAL}"}}', REAL.name])

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements fleet_package, which is documented in plugins/modules/fleet_package.py.
+"""Reads the package that a setting names, so that a damaged or wrong one is refused before any node changes.
 
 A file or a download is read as a package only after it has matched its checksum and its signature, as far as these are
 given. A download with neither needs TLS. Of a repository or an image, only the name can be checked on the controller.
@@ -14,22 +14,24 @@ import os
 import re
 from dataclasses import asdict
 from functools import partial
-from typing import Any
+from typing import Any, cast
 from urllib.parse import urlsplit
 
-from ..module_utils import _limits
-from ..module_utils._container import reference
-from ..module_utils._errors import FleetError
-from ..plugin_utils._ansible.action import ControllerAction
-from ..plugin_utils._inputs.files import find_file
-from ..plugin_utils._inputs.values import package_source, require_quoted_version, version_text
-from ..plugin_utils._records import Result
-from ..plugin_utils._report.sanitize import to_builtin
-from ..plugin_utils._sources import signature
-from ..plugin_utils._sources.checksum import parse_checksum
-from ..plugin_utils._sources.download import Fetched, file_name, get, obtain
-from ..plugin_utils._sources.reading import digest_of, read_package
-from ..plugin_utils._versions import same
+from ...module_utils import _limits
+from ...module_utils._container import reference
+from ...module_utils._errors import FleetError
+from .._inputs.files import find_file
+from .._inputs.specs import validated
+from .._inputs.values import package_source, require_quoted_version, version_text
+from .._records import Facts, Result
+from .._records.packages import PackageInfo
+from .._report.sanitize import to_builtin
+from .._sources import signature
+from .._sources.checksum import parse_checksum
+from .._sources.download import Fetched, file_name, get, obtain
+from .._sources.reading import digest_of, read_package
+from .._steps.host import Host, plain
+from .._versions import same
 
 ARGUMENTS: dict[str, Any] = {
     "package": {
@@ -55,50 +57,56 @@ ARGUMENTS: dict[str, Any] = {
         "required_by": {"signature": "signing_key"},
         "required_one_of": [("file", "url", "repository", "image")],
     },
-    "allow_expired_key": {"type": "bool", "default": False},
     "cache_dir": {"type": "path", "default": "~/.cache/dbfleet"},
-    "expect_name": {"type": "str"},
     "expect_version": {"type": "str"},
 }
 _PACKAGE_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9+._-]*")
 
 
-class ActionModule(ControllerAction):
-    """Read a package on the controller, without connecting to a host."""
+def read(
+    host: Host, package: Facts, cache_dir: str | None, version: str = "", allows_expired_key: bool = False
+) -> PackageInfo:
+    """Return a package's metadata, or the fields of the error. A download counts as a change, also in check mode.
 
-    def _run(self) -> Result:
-        self.task.args["package"] = package_source(self.task.args.get("package"))
-        require_quoted_version("expect_version", self.task.args.get("expect_version"))
-        arguments = to_builtin(self._validate(ARGUMENTS))
+    package is one source in fleet_package. version is the required one, or "" for any.
+    With allows_expired_key, a key that has expired since it made the signature is returned as key_expired.
+    """
+    try:
+        require_quoted_version("expect_version", version)
+        given: Result = {"package": package_source(plain(package)), "expect_version": version}
+        if cache_dir is not None:
+            given["cache_dir"] = cache_dir
+        arguments = to_builtin(validated(ARGUMENTS, given))
         arguments["expect_version"] = version_text(arguments["expect_version"]) or None
-        return _describe(arguments, self.task_vars.get("playbook_dir", ""))
+        result = _describe(arguments, host.variables.get("playbook_dir", ""), allows_expired_key)
+    except FleetError as error:
+        result = {"changed": False, "failed": True, **error.fields(), **error.facts}
+    if result["changed"]:
+        host.mark_changed()
+    return cast(PackageInfo, result)
 
 
-def _describe(arguments: dict[str, Any], playbook_dir: str) -> Result:
-    """Return the task's result."""
+def _describe(arguments: dict[str, Any], playbook_dir: str, allows_expired_key: bool) -> Result:
     spec = arguments["package"]
     if spec["image"] is not None:
         return _image(spec["image"], arguments["expect_version"])
     if spec["repository"]:
-        name = _package_name(spec["repository"])
-        _expect_name(name, arguments["expect_name"])
-        return {"changed": False, "source": "repository", "name": name}
-    return _package_file(arguments, playbook_dir)
+        return {"changed": False, "source": "repository", "name": _package_name(spec["repository"])}
+    return _package_file(arguments, playbook_dir, allows_expired_key)
 
 
-def _package_file(arguments: dict[str, Any], playbook_dir: str) -> Result:
-    """Obtain, verify and read a package that is given as a file or a URL, and return the task's result."""
+def _package_file(arguments: dict[str, Any], playbook_dir: str, allows_expired_key: bool) -> Result:
+    """Obtain, verify and read a package that is given as a file or a URL."""
     spec = arguments["package"]
     cache_dir = os.path.abspath(arguments["cache_dir"])
     fetched = _obtain(spec, cache_dir, playbook_dir)
     signer = signature.Signer()
     if spec["signing_key"]:
         signer = _signer(spec, fetched.path, playbook_dir)
-    if signer.expired and not arguments["allow_expired_key"]:
-        raise FleetError(signer.expired, remedy="Use the vendor's current key file, or set allow_expired_key")
+    if signer.expired and not allows_expired_key:
+        raise FleetError(signer.expired, remedy="Use the vendor's current key file")
 
     package = read_package(fetched.path, cache_dir)
-    _expect_name(package.name, arguments["expect_name"])
     _expect_version(package.package_version, arguments["expect_version"], shown=package.version)
     return {
         "changed": fetched.downloaded,
@@ -112,7 +120,7 @@ def _package_file(arguments: dict[str, Any], playbook_dir: str) -> Result:
 
 
 def _image(text: str, expected: str | None) -> Result:
-    """Return the task's result for an image, from its reference and the expected version."""
+    """Return the metadata of an image, from its reference and the expected version."""
     # Only the nodes contact the registry. They check the version when they have pulled the image.
     image = reference.parse(text)
     if not reference.is_valid(text):
@@ -206,16 +214,7 @@ def _read(name: str, playbook_dir: str) -> bytes:
         raise FleetError(f"{name} cannot be read: {error.strerror}", remedy="Check signature and signing_key") from None
 
 
-def _expect_name(name: str, expected: str | None) -> None:
-    if expected and name != expected:
-        raise _unexpected("name", name, expected)
-
-
 def _expect_version(version: str, expected: str | None, shown: str) -> None:
     """Raise FleetError if another version is expected. shown: the version as the message names it."""
     if expected and not same(version, expected):
-        raise _unexpected("version", shown, expected)
-
-
-def _unexpected(field: str, actual: str, expected: str) -> FleetError:
-    return FleetError(f"The package's {field} is {actual}", expected, "Correct fleet_package or fleet_target_version")
+        raise FleetError(f"The package's version is {shown}", expected, "Correct fleet_package or fleet_target_version")
