@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: cloudant_cluster_info
-short_description: Check the health of a Cloudant Local or Apache CouchDB cluster
+short_description: CouchDB or Cloudant Local - check the health of a cluster
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

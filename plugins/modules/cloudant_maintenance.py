@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: cloudant_maintenance
-short_description: Set maintenance mode on a Cloudant Local or Apache CouchDB node
+short_description: CouchDB or Cloudant Local - set maintenance mode on a node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

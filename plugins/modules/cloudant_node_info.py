@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: cloudant_node_info
-short_description: Read the version, name and state of a Cloudant Local or Apache CouchDB node
+short_description: CouchDB or Cloudant Local - read the version, name and state of a node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: cloudant_sync
-short_description: Wait until a node of a Cloudant Local or Apache CouchDB cluster has caught up with the others
+short_description: CouchDB or Cloudant Local - wait until a node has caught up with its cluster
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
