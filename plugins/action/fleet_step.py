@@ -46,7 +46,6 @@ RARELY_CALLED = (
     "couchdb_compare",
     "couchdb_replication",
     "couchdb_views",
-    "fleet_status",
     "influxdb_cluster_rebalance",
     "influxdb_compare",
     "influxdb_transfer",

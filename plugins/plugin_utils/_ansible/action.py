@@ -175,14 +175,11 @@ class Action(Base):
         try:
             return {**result, **self._run()}
         except FleetError as error:
-            return {**result, **self._failure(error)}
+            raise AnsibleActionFail(str(error)) from error
 
     def _run(self) -> Result:
         """Return the task's result. Initialize any state here: Ansible retries a task on the same instance."""
         raise NotImplementedError
-
-    def _failure(self, error: FleetError) -> Result:
-        raise AnsibleActionFail(str(error)) from error
 
     def _validate(self, spec: dict[str, Any], **rules: Any) -> Result:
         """Return the task's arguments, converted and with defaults."""
@@ -207,12 +204,3 @@ class PlainAction(Action):
 
     def _run(self) -> Result:
         return self._call(self._task.action, self._task.args)
-
-
-class ControllerAction(Action):
-    """An action that connects to no host. Like a module, it returns the facts of a FleetError."""
-
-    _requires_connection = False
-
-    def _failure(self, error: FleetError) -> Result:
-        return {"failed": True, **error.fields(), **error.facts}

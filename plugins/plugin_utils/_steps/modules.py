@@ -20,7 +20,6 @@ from .._records import (
     influxdb,
     node,
     packages,
-    plan,
 )
 
 R = TypeVar("R", bound=ModuleResult)
@@ -40,8 +39,6 @@ CLOUDANT_CONFIG_INFO = Module("cloudant_config_info", couchdb.ConfigInfo)
 CLOUDANT_COPIES_INFO = Module("cloudant_copies_info", couchdb.CopiesInfo)
 CLOUDANT_INSTALL = Module("cloudant_install", couchdb.InstallerResult)
 CLOUDANT_SECURITY_SYNC = Module("cloudant_security_sync", couchdb.SecuritySync)
-FLEET_PACKAGE = Module("fleet_package", packages.PackageInfo)
-FLEET_PLAN = Module("fleet_plan", plan.Planning)
 HAPROXY_CONFIG_INFO = Module("haproxy_config_info", balancer.ConfigValidation)
 HTTP_INFO = Module("http_info", balancer.HttpInfo)
 HTTP_WATCH = Module("http_watch", balancer.HttpWatch)
