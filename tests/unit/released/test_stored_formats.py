@@ -16,10 +16,10 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_state
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import planning, reporting
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._operations import (
     test_influxdb_legacy_fingerprint as legacy,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import planning, reporting
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
 
 RELEASED = Path(__file__).parents[2] / "fixtures" / "released"
