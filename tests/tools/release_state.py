@@ -28,9 +28,11 @@ def released(name):
     return import_module(f"{COLLECTION}.{name}")
 
 
-def run_module(name, **arguments):
-    command = [sys.executable, "-m", f"{COLLECTION}.plugins.modules.{name}"]
-    return json.loads(subprocess.check_output(command, input=json.dumps({"ANSIBLE_MODULE_ARGS": arguments}), text=True))
+def run_operation(name, **arguments):
+    call = {"module": name, "arguments": arguments, "check_mode": False, "stops_at": []}
+    [result] = released("plugins.module_utils._operations.calls").run_calls([call], False)
+    assert not result.get("failed"), result
+    return result
 
 
 def write_plan_and_reports(tree, dest, scratch):
@@ -50,9 +52,9 @@ def write_fingerprints(dest, scratch):
         server.query("CREATE DATABASE db")
         server.write("db", (dest.parent / "points.txt").read_text())
         for level in ("series", "points"):
-            result = run_module("influxdb_fingerprint", host=server.host, port=server.port, level=level)
+            result = run_operation("influxdb_fingerprint", host=server.host, port=server.port, level=level)
             (dest / f"fingerprint-{level}.json").write_text(json.dumps(result["fingerprint"]) + "\n")
-    legacy = released("tests.unit.plugins.modules.test_influxdb_legacy_fingerprint")
+    legacy = released("tests.unit.plugins.module_utils._operations.test_influxdb_legacy_fingerprint")
     simulator = legacy.Running(tempfile.mkdtemp(dir=scratch), "0.7.3")
     legacy.fill(simulator)
     (dest / "fingerprint-legacy.json").write_text(json.dumps(simulator.fingerprint()["fingerprint"]) + "\n")
@@ -66,8 +68,8 @@ def write_nodes(dest, scratch):
         host = swaps.Host(tempfile.mkdtemp(dir=scratch))
         host.failing = failing
         state = {"state_dir": host.path("state"), "run_id": "released"}
-        run_module("node_lock", **state, target=swaps.NEW, path="influxdb", user="ops", controller={"host": "ci"})
-        run_module("node_journal", **state, phase="upgrade", state="started")
+        run_operation("node_lock", **state, target=swaps.NEW, path="influxdb", user="ops", controller={"host": "ci"})
+        run_operation("node_journal", **state, phase="upgrade", state="started")
         assert swaps.killed_swap(host, None, run="released") == bool(failing)
         host.put(
             "host.json", json.dumps({key: getattr(host, key) for key in ("folder", "version", "running", "wanted")})
