@@ -45,7 +45,6 @@ def payload():
         cloudant_config,
         cloudant_config_info,
         cloudant_copies_info,
-        node_container,
         node_copies,
         node_handback,
         node_health_info,

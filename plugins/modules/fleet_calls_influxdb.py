@@ -53,7 +53,6 @@ def payload():
         influxdb_restart_info,
         influxdb_snapshot_info,
         influxdb_trial,
-        node_container,
         node_copies,
         node_handback,
         node_health_info,

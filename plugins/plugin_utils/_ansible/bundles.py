@@ -31,7 +31,7 @@ _HOST = {
     "node_hold",
     "node_package_info",
 }
-_ANY_PRODUCT = {"node_container", "node_health_info", "node_package", "node_service", "node_swap"}
+_ANY_PRODUCT = {"node_health_info", "node_package", "node_service", "node_swap"}
 _COUCHDB = {"cloudant_baseline", "cloudant_config", "cloudant_config_info", "cloudant_copies_info"}
 _INFLUXDB = {
     "influxdb2_change_info",
