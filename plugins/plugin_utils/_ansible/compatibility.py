@@ -61,7 +61,6 @@ OVERRIDDEN = (
     "_fixup_perms2",
     "_low_level_execute_command",
     "_remote_expand_user",
-    "_requires_connection",
     "_transfer_data",
 )
 """These are looked up in Ansible's class, because our actions have them in any case."""

@@ -87,7 +87,7 @@ def test_every_private_name_that_the_controller_uses_or_overrides_is_checked():
         used |= foreign_names([file])
         used |= {node.arg for node in nodes([file]) if isinstance(node, ast.keyword) and (node.arg or "")[:1] == "_"}
         used |= set(re.findall(r'(?:vars\(.*\)\[|getattr\(.*, )"(_[a-z]\w+)"', file.read_text()))
-    assert {"_execute_module", "_remote_expand_user", "_requires_connection", "_hosts_all", "_last_task_name"} <= used
+    assert {"_execute_module", "_remote_expand_user", "_hosts_all", "_last_task_name"} <= used
     assert used - checked_names() == set()
 
 
