@@ -20,7 +20,7 @@ from ..api.client import (
     Client,  # noqa: F401
     release,
 )
-from .view_digest import (
+from .view_digest import (  # noqa: F401
     HASH_RANGE,
     VIEW,
     Digest,
@@ -30,7 +30,7 @@ from .view_digest import (
     index_path,
     indexes,
     is_partitioned,
-)  # noqa: F401
+)
 
 SEARCH_QUERY = "?q=*:*&limit=1"
 ROUNDING_ERROR = 1e-6
