@@ -54,6 +54,7 @@ def payload():
         node_lock,
         node_note,
         node_package,
+        node_package_info,
         node_record,
         node_service,
         node_start_info,

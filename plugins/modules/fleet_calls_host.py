@@ -44,7 +44,6 @@ def payload():
         cloudant_copies_info,
         cloudant_install,
         haproxy_config_info,
-        http_info,
         http_watch,
         influxdb_legacy_fingerprint,
         influxdb_migrated_shards,
@@ -56,7 +55,6 @@ def payload():
         node_journal,
         node_lock,
         node_note,
-        node_package_info,
         node_record,
         node_start_info,
     )

@@ -24,14 +24,12 @@ _HOST = {
     "cloudant_copies_info",
     "cloudant_install",
     "haproxy_config_info",
-    "http_info",
     "http_watch",
     "influxdb_legacy_fingerprint",
     "influxdb_migrated_shards",
     "node_hold",
-    "node_package_info",
 }
-_ANY_PRODUCT = {"node_health_info", "node_package", "node_service", "node_swap"}
+_ANY_PRODUCT = {"node_health_info", "node_package", "node_package_info", "node_service", "node_swap"}
 _COUCHDB = {"cloudant_baseline", "cloudant_config", "cloudant_config_info", "cloudant_copies_info"}
 _INFLUXDB = {
     "influxdb2_change_info",
@@ -49,6 +47,7 @@ _INFLUXDB = {
 }
 _OTHER = {
     "cloudant_security_sync",
+    "http_info",
     "influxdb_fingerprint",
     "influxdb_join",
     "influxdb_join_info",
