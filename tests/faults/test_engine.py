@@ -237,7 +237,7 @@ def test_the_default_callback_fails_one_task_with_a_hook_error(tmp_path):
 STEP_PLAY = """
 - hosts: a1
   gather_facts: false
-  vars: {fleet_role: a play variable}
+  vars: {fleet_role: a play variable, ansible_python_interpreter: "{{ ansible_playbook_python }}"}
   module_defaults:
     group/dbfleet.upgrade.all: {}
   tasks:
