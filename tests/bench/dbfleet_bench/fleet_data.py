@@ -47,34 +47,39 @@ class Shape:
     fields: int = 10
 
     @property
+    def start(self) -> int:
+        """The beginning of the first week."""
+        return MONDAY
+
+    @property
     def end(self) -> int:
         """The time after the last round in files."""
         if self.hot:
-            return MONDAY + len(self.cold) * WEEK + sum(self.hot) * STEP
-        return MONDAY + (len(self.cold) - 1) * WEEK + self.cold[-1] * STEP
+            return self.start + len(self.cold) * WEEK + sum(self.hot) * STEP
+        return self.start + (len(self.cold) - 1) * WEEK + self.cold[-1] * STEP
+
+    def series(self, measurement: int, host: int) -> str:
+        return f"metric{measurement},dc=dc{host // 500},host=host{host:06d}.example.com,role=role{host % 20}"
+
+    def values(self, _measurement: int, number: int, rng: random.Random) -> Iterator[str]:
+        """Yield the fields of a point in a round."""
+        for field in range(self.fields):
+            if field % 2:
+                yield f"count{field}={number * 1000 + rng.randrange(1000)}i"
+            else:
+                yield f"usage{field}={rng.uniform(0, 100):.2f}"
 
     def lines(self, hosts: range, week: int, rounds: range) -> Iterator[str]:
         rng = random.Random(f"{hosts} {week} {rounds}")
         for number, host, measurement in itertools.product(rounds, hosts, range(self.measurements)):
-            fields = ",".join(
-                (
-                    f"count{field}={number * 1000 + rng.randrange(1000)}i"
-                    if field % 2
-                    else f"usage{field}={rng.uniform(0, 100):.2f}"
-                )
-                for field in range(self.fields)
-            )
-            yield f"{_series(measurement, host)} {fields} {MONDAY + week * WEEK + number * STEP}"
+            fields = ",".join(self.values(measurement, number, rng))
+            yield f"{self.series(measurement, host)} {fields} {self.start + week * WEEK + number * STEP}"
 
     def write_round(self, server: Influxd, number: int, hosts: range) -> None:
         """Write to the hot shard. Round 0 is the first after its files."""
         lines = self.lines(hosts, len(self.cold), range(sum(self.hot) + number, sum(self.hot) + number + 1))
         while batch := list(itertools.islice(lines, 5000)):
             server.write(DATABASE, batch)
-
-
-def _series(measurement: int, host: int) -> str:
-    return f"metric{measurement},dc=dc{host // 500},host=host{host:06d}.example.com,role=role{host % 20}"
 
 
 def data_set(directory: Path, shape: Shape, binaries: Path, index: str) -> Path:
@@ -172,8 +177,8 @@ def _multiply(file: Path, target: Path, shape: Shape) -> None:
     pairs = itertools.product(range(shape.measurements), range(shape.hosts))
     with target.open("wb") as stream:
         at = stream.write(b"\x16\xd1\x16\xd1\x01")
-        for prefix, measurement, host in sorted((f"{_series(*pair)}#!~#".encode(), *pair) for pair in pairs):
-            for field, header, blocks in encoded[_series(measurement, host % ENCODED_HOSTS).encode()]:
+        for prefix, measurement, host in sorted((f"{shape.series(*pair)}#!~#".encode(), *pair) for pair in pairs):
+            for field, header, blocks in encoded[shape.series(measurement, host % ENCODED_HOSTS).encode()]:
                 index += len(prefix + field).to_bytes(2) + prefix + field + header
                 for first, last, block in blocks:
                     index += ENTRY.pack(first, last, at, len(block))
