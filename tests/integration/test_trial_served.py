@@ -184,6 +184,47 @@ def test_a_restart_causes_no_count_and_a_new_field_hides_no_lost_tombstone(serve
     assert "40 values appear" in served()["surplus"][0]
 
 
+@pytest.fixture
+def twins(server, served, monkeypatch):
+    """A shard that has changed since the start, and whose count leaves out the twins b and c of the field a."""
+    monkeypatch.setattr(shards_to_count, "BUDGET_SECONDS", 1)
+    monkeypatch.setattr(shards_to_count, "ALL_FIELDS_SECONDS", 0)
+    server.config["data"]["query-log-enabled"] = True
+    server.restart()
+    server.write("db", [f'm a=1,b=2i,c="s" {moment}' for moment in range(100)])
+    server.flush()
+    server.write("db", [f'm a=1,b=2i,c="s" {moment}' for moment in (100, 101)])
+
+
+@pytest.mark.parametrize("index", ["inmem", pytest.param("tsi1", marks=extra)])
+def test_one_twin_shows_a_lost_tombstone(server, served, twins):
+    record = served()
+    assert (record["differences"], record["probed_shards"], record["rounds"], record["gaps"]) == ([], 1, 1, "")
+    server.query("DELETE FROM m WHERE time >= 30 AND time < 70", "db")
+    next(server.data_dir.rglob("*.tombstone")).unlink()
+    assert "at least 40 values appear in addition to 62" in served()["surplus"][0]
+    assert set(re.findall(r"count\((\w)::field", server.log_file.read_text())) == {"a"}
+
+
+@extra
+def test_a_rewrite_of_one_twin_hides_no_lost_tombstone(server, served, twins):
+    server.query("DELETE FROM m WHERE time >= 30 AND time < 70", "db")
+    next(server.data_dir.rglob("*.tombstone")).unlink()
+    server.write("db", [f"m a=3 {moment}" for moment in range(30, 70)])
+    assert 'field "b"' in served()["surplus"][0]
+
+
+@pytest.mark.parametrize(
+    "lost", ["b=3i 1", pytest.param('c="t" 1', marks=extra), pytest.param("b=0i 200", marks=extra)]
+)
+def test_a_forgotten_write_to_an_uncounted_twin_is_a_loss(server, served, twins, lost):
+    segment = max(server.wal_dir.glob("db/*/*/*.wal"))
+    before = segment.read_bytes()
+    server.write("db", f"m {lost}")
+    segment.write_bytes(before)  # a removed segment would be a reason of its own to count every field
+    assert f'field "{lost[0]}"' in served()["differences"][0]
+
+
 @pytest.mark.parametrize("linked", ["db/autogen", pytest.param("db", marks=extra)])
 def test_a_link_that_a_restart_ignores_is_a_loss(server, served, linked):
     server.write("db", [f"m,n={number} v=1 1" for number in range(5)])

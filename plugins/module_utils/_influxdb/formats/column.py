@@ -179,6 +179,17 @@ def blocks(column):
     return ranked
 
 
+def packed_times(source, entries):
+    # type: (Any, bytes) -> Iterator[bytes]
+    """Yield the encoded timestamps of each block of a key in a TSM file, without making the blocks. Raises Damaged."""
+    for position in range(0, len(entries), ENTRY.size):
+        _first, _last, offset, size = ENTRY.unpack_from(entries, position)
+        try:
+            yield encoding.packed_times(source.block(offset, size))
+        except MALFORMED as error:
+            raise Damaged(source.path, error)
+
+
 def value_types(column):
     # type: (Sequence[Any]) -> Set[int]
     """Return the types (encoding.py) of a column's values that are not deleted. Each part has only one."""

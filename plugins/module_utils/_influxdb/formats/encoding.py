@@ -75,6 +75,13 @@ def count_all(blocks):
     return total
 
 
+def packed_times(block):
+    # type: (bytearray) -> bytes
+    """Return the timestamps without decoding them. Every type of block encodes them in the same way."""
+    times_length, times_start = varint(block, 1)
+    return bytes(block[times_start : times_start + times_length])
+
+
 def decode(block):
     # type: (bytearray) -> Tuple[List[int], List[Any]]
     """Return the timestamps and values. Strings are bytes."""

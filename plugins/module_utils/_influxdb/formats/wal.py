@@ -45,6 +45,7 @@ STRING_HEADER = struct.Struct(">qI")
 """The timestamp of a point, and the length of the string that follows."""
 TYPE_AND_KEY_LENGTH = struct.Struct(">BH")
 COUNT = struct.Struct(">I")
+TIME = struct.Struct(">q")
 DELETION = HEADER.pack(0, 0)
 """In the log of a key, this precedes a deleted RANGE."""
 
@@ -157,6 +158,18 @@ def operations(log):
         else:
             yield [], RANGE.unpack_from(log, position)
             position += RANGE.size
+
+
+def packed_times(operation):
+    # type: (bytes) -> bytes
+    """Return the timestamps of a write, whatever the type of its values. A delete is returned as it is."""
+    value_type, count = HEADER.unpack_from(operation)
+    if not value_type:  # a DELETION
+        return operation
+    if count == 1:  # the usual case, which needs no decoding
+        return operation[HEADER.size : HEADER.size + TIME.size]
+    points, _deleted = next(operations(operation))
+    return b"".join(TIME.pack(time) for time, _value in points)
 
 
 def last_type(log):

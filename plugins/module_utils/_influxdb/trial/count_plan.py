@@ -16,12 +16,14 @@ class CountPlan(object):
 
     over_budget: the shards that should be counted whole, but are too large for that.
     routine: those that are counted whole only because their files are small enough.
+    without_twins: the routine ones in which one field stands for its twins (twin_fields.py).
     """
 
     def __init__(self):
         # type: () -> None
         self.over_budget = set()  # type: Set[str]
         self.routine = set()  # type: Set[str]
+        self.without_twins = set()  # type: Set[str]
         self._whole = set()  # type: Set[str]
         self._measurements = {}  # type: Dict[str, Set[str]]
         self._fields = {}  # type: Dict[str, Set[Tuple[str, str]]]

@@ -145,13 +145,13 @@ class Served(object):
         # type: (Callable[[int, int], None]) -> None
         """Begin a round. report: receives the number of shards that are counted so far, and that of all."""
         self._live_readings = Spool(self._directory, self._read_live(report))
-        self.uncounted.update(self._counter.sparse)
+        self.uncounted.update(self._counter.partial)
         self._over_budget.update(self._counter.sparse)
 
     def _read_live(self, report):
         # type: (Callable[[int, int], None]) -> Iterator[LiveReading]
         for query, result in self._counter.take(self._plan, report):
-            if query.shard not in self.uncounted and query.shard not in self._counter.sparse:
+            if query.shard not in self.uncounted and query.shard not in self._counter.partial:
                 self._live_values += sum(tally.values for tally in result.values())
             yield LiveReading(query, result, names=None)
 

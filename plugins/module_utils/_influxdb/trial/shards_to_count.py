@@ -16,7 +16,10 @@ directory's last one, came soon after the start, and no client has written to th
 
 Missing evidence means a count. Nothing shows which file a directory lost, so every later change of it means a count
 too. That is the normal state of a recent shard, so these counts have a budget. The shards beyond it are reported as not
-checked. The smallest shards are counted in any case, and with the option full_census all are.
+checked. Such a count is only for deletes, so all but the cheapest leave out twin fields (twin_fields.py). The shard then
+needs the evidence for its cache and its indexes, like one that is not counted.
+
+The smallest shards are counted in any case, and with the option full_census all are.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -50,7 +53,9 @@ SHARD_BYTES = 20000
 """What each of them weighs in addition, for its queries."""
 
 BUDGET_SECONDS = 15
-"""The estimated time for counting the shards whose directories have changed."""
+"""The estimated time for counting the shards whose directories have changed, if no field has a twin."""
+ALL_FIELDS_SECONDS = 1
+"""The part of that budget in which twins are counted too."""
 SHARD_SECONDS = 0.01
 """What a count takes for any shard."""
 SERIES_RATE = 8000
@@ -101,18 +106,21 @@ def plan_counts(api, dirs, shards, params):
 
 def _plan_deletes(plan, dirs, shards, notes):
     # type: (CountPlan, Dict[str, str], List[str], Dict[str, Dict[str, Any]]) -> None
-    """Count the cheapest of some shards whole, within the budget.
+    """Count the cheapest of some shards, within the budget.
 
     Of the others, count a field of each series if they show signs of a delete. notes: those of the data check.
     """
     costs = {shard: _count_seconds(dirs, shard, notes.get(shard, {}).get("series", 0)) for shard in shards}
+    with_unserved = plan.shards()  # a field that is not served cannot stand for another
     spent = 0.0
     for shard in sorted(shards, key=lambda shard: costs[shard]):
         spent += costs[shard]
-        if spent <= BUDGET_SECONDS:
-            plan.count_whole(shard, is_routine=True)
-        else:
+        if spent > BUDGET_SECONDS:
             plan.over_budget.add(shard)
+            continue
+        plan.count_whole(shard, is_routine=True)
+        if spent > ALL_FIELDS_SECONDS and shard not in with_unserved:
+            plan.without_twins.add(shard)
 
     for shard in rounds.persistent(lambda: _with_signs_of_deletes(dirs, plan.over_budget)):
         try:

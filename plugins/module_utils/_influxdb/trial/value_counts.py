@@ -38,6 +38,7 @@ from ..formats.shard import Shard, wal_bytes
 from ..verify import catalog
 from .count import COUNT, FIRST, VALUES, Count, Sample, Tally, place_of, sample_of
 from .count_cost import is_large, sparse_measurements
+from .twin_fields import TwinFields
 
 MAX_VALUES = 200000
 """So many strings and booleans are read one by one in a round."""
@@ -97,6 +98,7 @@ class ValueCounter(object):
     skipped: what could not be counted and why, by shard or policy.
     without_checksums: the shards whose strings and booleans were only counted.
     sparse: the shards with a measurement that was too costly for a routine count, in the last round.
+    partial: those, and the shards in which twin fields were left out.
     unnameable: the policies with fields that no query can name.
     """
 
@@ -105,6 +107,7 @@ class ValueCounter(object):
         self.skipped = {}  # type: Dict[str, str]
         self.without_checksums = set()  # type: Set[str]
         self.sparse = set()  # type: Set[str]
+        self.partial = set()  # type: Set[str]
         self.unnameable = set()  # type: Set[str]
         self._values_left = MAX_VALUES
         self._cache_sizes = None  # type: Optional[Dict[str, int]]
@@ -121,10 +124,11 @@ class ValueCounter(object):
         shards = sorted(plan.shards(), key=lambda shard: (self._has_wal(shard), self._shards[shard].start))
         self._values_left = MAX_VALUES
         self.sparse = set()
+        self.partial = set()
         for number, shard in enumerate(shards):
             report(number, len(shards))
             query = self._query(shard, plan, self._fields_of(self._api, shard))
-            for reading in self._count_shard(query, is_routine=shard in plan.routine):
+            for reading in self._count_shard(query, plan):
                 yield reading
 
     def unlisted(self, plan, trial):
@@ -181,16 +185,18 @@ class ValueCounter(object):
             return Count(shard, self._shards[shard], fields, COUNT, sums=True)
         return Count(shard, self._shards[shard], fields, FIRST, sums=False)
 
-    def _count_shard(self, whole, is_routine):
-        # type: (Count, bool) -> Iterator[Reading]
+    def _count_shard(self, planned, plan):
+        # type: (Count, Any) -> Iterator[Reading]
         """Yield the readings of the query for a shard. A routine count leaves out the sparse measurements."""
-        if not whole.fields:
+        if not planned.fields:
             return
-        sample = self._sample(whole.shard)
+        whole, sample = self._read_files(planned, omits_twins=planned.shard in plan.without_twins)
         sparse = sparse_measurements(whole, sample)
-        if is_routine and sparse:
+        if whole.shard in plan.routine and sparse:
             self.sparse.add(whole.shard)
             whole = whole._replace(fields=tuple(entry for entry in whole.fields if entry[0] not in sparse))
+        if whole.fields != planned.fields:
+            self.partial.add(whole.shard)
         # Cut at the present, so that points that arrive before the snapshot cannot make up for lost ones.
         now = int(time.time()) * BILLION
         parts = whole.of_each(whole.selection.cut(now))
@@ -291,14 +297,19 @@ class ValueCounter(object):
             self.unnameable.add(policy_path)
         return selectable
 
-    def _sample(self, shard):
-        # type: (str) -> Sample
-        """Return a sample of a shard's keys; an empty one if its files are damaged."""
+    def _read_files(self, query, omits_twins):
+        # type: (Count, bool) -> Tuple[Count, Sample]
+        """Return the query to send for a shard, and a sample of its keys; an empty one if its files are damaged."""
+        path = os_path(query.shard)
         try:
-            with Shard(self._dirs, os_path(shard)) as files:
-                return sample_of(files)
-        except Damaged:  # the files only suggest where to split, so that does not matter here
-            return Sample(keys=[], weight=1, points=0, latest=0, sizes={})
+            if omits_twins:
+                with TwinFields(self._dirs, path) as twins:
+                    sample = sample_of(twins)
+                    return twins.without_twins(query), sample
+            with Shard(self._dirs, path) as files:
+                return query, sample_of(files)
+        except Damaged:  # the files only make the count cheaper, so that does not matter here
+            return query, Sample(keys=[], weight=1, points=0, latest=0, sizes={})
 
 
 def _show_fields(api, database, policy):

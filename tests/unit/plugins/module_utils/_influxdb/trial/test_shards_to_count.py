@@ -39,10 +39,12 @@ def plan(tmpdir, monkeypatch):
     monkeypatch.setattr(shards_to_count.rounds, "ROUNDS", 1)
     tmpdir.join("data", SHARD, "1.tsm").write("data", ensure=True)
     dirs = {"data": str(tmpdir.join("data")), "wal": str(tmpdir.join("wal"))}
-    params = {"full_census": False, "process": None, "unserved": {}}
-    return lambda answers, series=1: shards_to_count.plan_counts(
-        Api(answers), dirs, [SHARD], dict(params, served_shards={SHARD: {"series": series}})
-    )
+
+    def plan_counts(answers, series=1, **options):
+        params = {"full_census": False, "process": None, "unserved": {}, "served_shards": {SHARD: {"series": series}}}
+        return shards_to_count.plan_counts(Api(answers), dirs, [SHARD], dict(params, **options))
+
+    return plan_counts
 
 
 def test_a_shard_that_is_unchanged_since_the_start_is_not_counted(plan):
@@ -88,6 +90,15 @@ def test_a_changed_shard_beyond_the_budget_is_named(plan, monkeypatch):
 
 def test_many_series_exceed_the_budget_although_their_files_are_small(plan):
     assert plan(dict(ANSWERS, started=["2001-01-01T00:00:00Z"]), series=200000).over_budget == {SHARD}
+
+
+def test_twins_are_left_out_only_of_a_costly_count_for_deletes(plan):
+    changed = dict(ANSWERS, started=["2001-01-01T00:00:00Z"])
+    assert plan(changed, series=20000).without_twins == {SHARD}
+    assert not plan(changed, series=1).without_twins
+    assert not plan(changed, series=20000, full_census=True).without_twins
+    assert not plan(changed, series=20000, unserved={SHARD: ["m"]}).without_twins
+    assert not plan(dict(changed, files={"1": 5}), series=20000).without_twins
 
 
 def differing(tmpdir, sizes):
