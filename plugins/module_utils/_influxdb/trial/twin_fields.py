@@ -17,24 +17,48 @@ __metaclass__ = type
 
 import collections
 
-from ..._typing import Any, Dict, Iterator, Tuple  # noqa: F401
+from ..._typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401
 from ..formats import column, keys, wal
 from ..formats.shard import Shard
 from .count import NUMERIC, Count, parse_key  # noqa: F401 (Count is read by type comments)
 
 
 class TwinFields(Shard):
-    """A Shard that notes where each field has values. Call without_twins() after one complete pass over columns()."""
+    """A Shard that notes where each field has values. Call without_twins() after one complete pass over columns().
+
+    The columns have every key, but lack the WAL's part of most keys that a TSM file has too. They suit only a Sample.
+    """
 
     def __init__(self, dirs, path):
         # type: (Dict[str, str], str) -> None
         super(TwinFields, self).__init__(dirs, path)
         # By measurement and field. Each is a sum of hashes, so neither its size nor the order of the keys matters.
         self._digests = collections.defaultdict(int)  # type: Dict[Tuple[bytes, bytes], int]
+        self._stored_fields = {}  # type: Dict[int, Set[bytes]]  # by the hash of a series and the separator
+
+    def _read_wal(self):
+        # type: () -> None
+        """List the keys of the TSM files first. Sorting these again from the WAL would take most of the time."""
+        self._open_files()
+        for source in self.files:
+            for _piece, series, _position in source.series():
+                self._note_stored(series)
+        self._close_files()
+        super(TwinFields, self)._read_wal()
+
+    def _note_stored(self, series):
+        # type: (List[Any]) -> None
+        """Note the fields of the series in a piece of an index. Those with one layout share a set."""
+        layouts = {layout for _offset, _prefix, layout in series}
+        fields_by_layout = {layout: set(layout.fields) for layout in layouts}
+        for _offset, prefix, layout in series:
+            self._stored_fields[hash(prefix)] = fields_by_layout[layout]
 
     def _add_operation(self, key, operation):
         # type: (bytes, bytes) -> None
-        super(TwinFields, self)._add_operation(key, operation)
+        series, separator, field = key.partition(keys.SEPARATOR)
+        if field not in self._stored_fields.get(hash(series + separator), ()):
+            super(TwinFields, self)._add_operation(key, operation)
         self._note(key, wal.packed_times(operation))
 
     def _parts(self, source):

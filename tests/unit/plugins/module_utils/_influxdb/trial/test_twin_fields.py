@@ -46,14 +46,18 @@ def segment(times_by_key):
     return wal.HEADER.pack(wal.WRITE, len(snappy_literal)) + snappy_literal
 
 
+def shard_with(tmpdir, files, logged):
+    for number, times_by_key in enumerate(files):
+        tmpdir.join("data", SHARD, "{0}.tsm".format(number)).write_binary(tsm(times_by_key), ensure=True)
+    if logged:
+        tmpdir.join("wal", SHARD, "_1.wal").write_binary(segment(logged), ensure=True)
+    return TwinFields({part: str(tmpdir / part) for part in ("data", "wal")}, SHARD)
+
+
 @pytest.fixture
 def counted(tmpdir):
     def fields_of(files, logged=None, fields=INTEGERS):
-        for number, times_by_key in enumerate(files):
-            tmpdir.join("data", SHARD, "{0}.tsm".format(number)).write_binary(tsm(times_by_key), ensure=True)
-        if logged:
-            tmpdir.join("wal", SHARD, "_1.wal").write_binary(segment(logged), ensure=True)
-        with TwinFields({part: str(tmpdir / part) for part in ("data", "wal")}, SHARD) as shard:
+        with shard_with(tmpdir, files, logged) as shard:
             sample_of(shard)
             query = shard.without_twins(Count(SHARD, None, (("m", fields),), COUNT, sums=True))
         return "".join(field for field, _type in dict(query.fields)["m"])
@@ -97,3 +101,8 @@ def test_a_field_that_the_query_lacks_stands_for_no_other(counted):
 
 def test_a_number_is_preferred(counted):
     assert counted([TWINS], fields=(("a", "string"), ("b", "float"))) == "b"
+
+
+def test_only_the_new_keys_of_the_wal_are_sorted(tmpdir):
+    with shard_with(tmpdir, [{A: [1]}], {A: [2], B: [2], OTHER_A: [2]}) as shard:
+        assert [(key, len(parts)) for key, parts in shard.columns()] == [(A, 1), (B, 1), (OTHER_A, 1)]
