@@ -39,17 +39,23 @@ Start = Callable[[Bench, str], AbstractContextManager[Fleet]]
 
 
 def compare(
-    bench: Bench, name: str, start: Start, targets: Mapping[str, float], small: bool, **settings: Any
+    bench: Bench,
+    name: str,
+    start: Start,
+    targets: Mapping[str, float],
+    small: bool,
+    release: str = RELEASE,
+    **settings: Any,
 ) -> Iterator[Figure]:
     """Yield each median and its ratio to the release's. targets are those of the ratios."""
-    benches = {RELEASE: replace(bench, installation=user.release(bench.installation, RELEASE)), "checkout": bench}
+    benches = {release: replace(bench, installation=user.release(bench.installation, release)), "checkout": bench}
     samples: dict[str, list[dict[str, float]]] = {version: [] for version in benches}
     for repeat in range(1 if small else REPEATS):
         for version in sorted(benches, reverse=repeat % 2 == 1):
             with start(benches[version], f"{name}-{version}-{repeat}") as nodes:
                 samples[version].append(_upgrade(nodes, settings))
     for measure, unit in UNITS.items():
-        before = statistics.median(sample[measure] for sample in samples[RELEASE])
+        before = statistics.median(sample[measure] for sample in samples[release])
         now = statistics.median(sample[measure] for sample in samples["checkout"])
         label = f"{measure}: {now:.3g} {unit} against {before:.3g} {unit}"
         yield Figure(label, now / before, "times", at_most={**NO_WORSE, **targets}.get(measure))

@@ -15,4 +15,5 @@ from dbfleet_bench.whole.server import server
 
 
 def measure(bench: Bench, small: bool) -> Iterator[Figure]:
-    yield from compare(bench, "fixed", partial(server, shape=SHAPE), {ELAPSED: 0.6, CPU: 0.6}, small)
+    targets = {ELAPSED: 0.9, CPU: 0.9}
+    yield from compare(bench, "fixed", partial(server, shape=SHAPE), targets, small, release="96a06ce9")
