@@ -59,6 +59,10 @@ change-undone:
   action: >-
     Roll back; or correct whatever manages the host, and install the newer version again. If the rollback restores earlier data or metadata, as
     to InfluxDB 0.11, install the newer version first.
+cleanup-unchecked:
+  severity: blocker
+  meaning: A [cleanup](../cleanup.md) could not check whether the upgraded server rejects clients, for example because the inventory's credentials are wrong.
+  action: Remove the cause. If you accept the finding, the rollback is removed without that check.
 clients-behavior:
   severity: [warning, blocker]
   meaning: Clients send requests that the other version also takes, but treats differently.

@@ -34,6 +34,8 @@ REJECTED = "clients-rejected"
 ROLLOUT_BLOCKERS = (RELAPSED, REJECTED)
 """The findings of an upgraded node that hold the other nodes."""
 NOT_CHECKED = "not-checked"
+NOT_RECORDED = "not-recorded"
+"""The reason of an error if the server does not record the evidence, so that no retry can get it."""
 RELEASE_NOTE = "release-note"
 
 Remark = collections.namedtuple("Remark", ["sentence", "subjects"])

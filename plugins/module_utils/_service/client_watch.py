@@ -23,7 +23,8 @@ from .._clients.rejections import Rejections, expected_uses
 from .._clients.usage import listing, served
 from .._clients.verdict import subject_of
 from .._errors import FleetError, problem_of
-from .._typing import Any, Callable, Dict  # noqa: F401
+from .._evidence import NOT_RECORDED
+from .._typing import Any, Callable, Dict, List  # noqa: F401
 from .._verdict import accepted_ids
 
 OPTIONS = ("product", "service", "program", "config", "url", "certificate", "validate_certs", "ca_path", "timeout")
@@ -61,7 +62,10 @@ def new_watch(params, comparison, usage, reader):
 
 def check(baseline, options, observer_of):
     # type: (Dict[str, Any], Dict[str, Any], Callable[[str], Any]) -> Dict[str, Any]
-    """Return the result clients of node_health_info, given its option of that name."""
+    """Return the result clients of node_health_info, given its option of that name.
+
+    Its gap says what could not be checked. With has_failed, that is more than what the server does not record.
+    """
     # Before 0.6.0, a baseline did not say what the plan had announced.
     if not baseline.get("watch") or not baseline.get("usage") or not served(baseline["usage"]):
         return {"rejected": "", "gap": ""}
@@ -74,7 +78,12 @@ def check(baseline, options, observer_of):
             raise FleetError("the server's process was not found")
         return _read(baseline["usage"], baseline["watch"], reader, options["period"])
     except FleetError as error:
-        return {"rejected": "", "gap": problem_of(error)}
+        return {"rejected": "", "gap": problem_of(error), "has_failed": _has_failed([error])}
+
+
+def _has_failed(errors):
+    # type: (List[FleetError]) -> bool
+    return any(error.facts.get("reason") != NOT_RECORDED for error in errors)
 
 
 def _read(before, watch, reader, period):
@@ -87,7 +96,7 @@ def _read(before, watch, reader, period):
     is_whole = since < reader.started < watch["time"]
     rejections = Rejections(before, after, reader, is_whole, earlier_failures=earlier_failures)
     problems = []
-    failures = []
+    errors = []
     subjects = []
     announced = before.get("announced", []) + watch.get("announced", [])
     for use in expected_uses(dict(before, announced=announced), reader):
@@ -95,9 +104,15 @@ def _read(before, watch, reader, period):
         try:
             own_problems = rejections.of(use, may_lose_login)
         except FleetError as error:  # other clients' rejections remain evidence
-            failures.append(problem_of(error))
+            errors.append(error)
             continue
         problems += own_problems
         if own_problems:
             subjects.append(subject_of(use))
-    return {"rejected": listing(problems), "subjects": subjects, "gap": "; ".join(after["gaps"] + failures[:1])}
+    gaps = after["gaps"] + [problem_of(first) for first in errors[:1]]
+    return {
+        "rejected": listing(problems),
+        "subjects": subjects,
+        "gap": "; ".join(gaps),
+        "has_failed": _has_failed(errors),
+    }

@@ -22,6 +22,7 @@ from ..._clients.failures import Totals
 from ..._clients.reader import Reader
 from ..._clients.usage import MAX_USES, PROGRAM_BY_RUNTIME, new_horizon, new_usage, new_use
 from ..._errors import FleetError
+from ..._evidence import NOT_RECORDED
 from ..._http.connection import USER_AGENT
 from ..._stdlib import HTTPException
 from ..._typing import Any, Dict, Iterable, List, Optional  # noqa: F401
@@ -83,7 +84,7 @@ class V2Reader(Reader):
         """Count the rejected tokens since this reader was created, and the wrong logins that it has waited for."""
         tail = log_tail.of_process(self.pid, self._created)
         if not tail:
-            raise FleetError("the server's log goes to neither a file nor the journal")
+            raise FleetError("the server's log goes to neither a file nor the journal", reason=NOT_RECORDED)
         with contextlib.closing(tail.lines):
             count = rejected_tokens(tail.lines, self._created)
         count += self._wrong_logins.count
@@ -109,7 +110,7 @@ class V2Reader(Reader):
         except (EnvironmentError, HTTPException) as error:
             raise FleetError("/metrics does not respond: {0}".format(error))
         if response.status == 403:
-            raise FleetError("/metrics is off (metrics-disabled)")
+            raise FleetError("/metrics is off (metrics-disabled)", reason=NOT_RECORDED)
         lines = [line.decode("utf-8", "replace") for line in io.BytesIO(body) if line.startswith(NEEDED)]
         # The collection's own requests are counted, so there is always a sample.
         if not any(line.startswith("http_api_requests_total{") and SAMPLE.match(line) for line in lines):

@@ -21,6 +21,7 @@ import re
 
 from ..._clients.comparison import POLL
 from ..._errors import FleetError
+from ..._evidence import NOT_RECORDED
 from ..._http.connection import USER_AGENT
 from ..._typing import Any, Callable, List, Optional  # noqa: F401
 
@@ -74,5 +75,5 @@ class WrongLogins(object):
             elif WORK.match(line) and not HARMLESS.search(line):
                 work.add(line)
         if reads is None:
-            raise FleetError("/metrics does not count the reads that show a wrong password")
+            raise FleetError("/metrics does not count the reads that show a wrong password", reason=NOT_RECORDED)
         return Sample(reads, work)

@@ -5,6 +5,7 @@
 """Keeps a cleanup from removing the rollback of a server that rejects clients since its upgrade.
 
 node_cleanup makes the other checks. This one needs the product's login, and so the products' records.
+A check that fails is a refusal too. A server that does not record its clients gets only a note, because no run could tell more.
 """
 
 from __future__ import annotations
@@ -24,23 +25,35 @@ _REMEDY = (
     "fix these clients, or run dbfleet.upgrade.rollback. If they have moved, set fleet_clients_period=60 a minute later."
     f" To remove the backups anyway, add {REJECTED} to fleet_accept"
 )
+UNCHECKED = "cleanup-unchecked"
+_UNCHECKED_REMEDY = (
+    "give the inventory the server's credentials, as for an upgrade, or remove the other cause."
+    f" To remove the backups without this check, add {UNCHECKED} to fleet_accept"
+)
 
 
 def check_clients_before_cleanup(fleet: Fleet) -> Facts:
-    """Turn the node's survey into a refusal if clients are rejected. Return the lines for what could not be checked."""
+    """Turn the node's survey into a refusal if clients are rejected, or the check fails. Return lines for other gaps."""
     cleanup = Cleanup(fleet.host)
     lines = []
     if REJECTED in fleet.accept or "blockers" in cleanup.survey:
         return {"lines": []}
     for upgrade in cleanup.survey.get("upgrades", ()):
         clients = _clients_since(fleet, upgrade)
+        unchecked = f"Could not check whether every client is served since the change {upgrade['id']}"
         if rejected := clients.get("rejected"):
             problem = f"Clients that were served before the change {upgrade['id']} are rejected: {rejected}"
-            refusal = FleetError(f"Nothing was removed: {problem}", remedy=_REMEDY)
-            cleanup.survey = {**cleanup.survey, "failed": True, "msg": str(refusal), "blockers": [problem]}
+            _refuse(cleanup, problem, _REMEDY)
+        elif clients.get("has_failed") and UNCHECKED not in fleet.accept:
+            _refuse(cleanup, f"{unchecked}: {clients['gap']}", _UNCHECKED_REMEDY)
         elif gap := clients.get("gap"):
-            lines.append(f"Could not check whether every client is served since the change {upgrade['id']}: {gap}.")
+            lines.append(f"{unchecked}: {gap}.")
     return {"lines": lines}
+
+
+def _refuse(cleanup: Cleanup, problem: str, remedy: str) -> None:
+    refusal = FleetError(f"Nothing was removed: {problem}", remedy=remedy)
+    cleanup.survey = {**cleanup.survey, "failed": True, "msg": str(refusal), "blockers": [problem]}
 
 
 def _clients_since(fleet: Fleet, upgrade: Facts) -> Facts:
@@ -54,7 +67,7 @@ def _clients_since(fleet: Fleet, upgrade: Facts) -> Facts:
     try:
         return relapse.read_health(fleet, upgrade["id"])["clients"]
     except FleetError as error:
-        return {"gap": str(error)}
+        return {"gap": error.problem, "has_failed": True}
     finally:
         fleet.role = ""
         fleet.runtime = {}

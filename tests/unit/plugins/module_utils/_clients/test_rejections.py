@@ -11,6 +11,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.failures import Totals, are_steady
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.rejections import Rejections, expected_uses
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import NOT_RECORDED
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import USER_AGENT
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.clients.reader_v2 import rejected_tokens
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.clients.wrong_logins import WrongLogins
@@ -228,6 +229,20 @@ def test_a_reset_counter_does_not_hide_another_clients_rejection(monkeypatch):
     )
     assert "HTTP 401" in result["rejected"]
     assert "reset" in result["gap"]
+    assert result["has_failed"]
+
+
+@pytest.mark.parametrize(("reason", "has_failed"), [("credentials", True), (NOT_RECORDED, False)])
+def test_a_failed_check_is_told_from_a_server_that_records_nothing(reason, has_failed):
+    def observer_of(_product):
+        raise FleetError("no evidence", reason=reason)
+
+    baseline = {"watch": {"options": {"product": "influxdb"}}, "usage": usage(logged(STEADY))}
+    assert client_watch.check(baseline, {}, observer_of) == {
+        "rejected": "",
+        "gap": "no evidence",
+        "has_failed": has_failed,
+    }
 
 
 @pytest.mark.parametrize("is_named", [True, False])

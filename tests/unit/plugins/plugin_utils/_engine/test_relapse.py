@@ -163,3 +163,21 @@ def test_a_cleanup_keeps_the_rollback_of_a_server_that_rejects_clients(clients, 
     assert len(cleanup_clients.check_clients_before_cleanup(fleet)["lines"]) == lines
     refusal = cleanup_refusal("a", {"a": {"cleanup_survey": fleet.variables["cleanup_survey"]}}, ["a"])
     assert ("add clients-rejected to fleet_accept" in refusal) == is_refused
+    assert bool(refusal) == is_refused
+
+
+@pytest.mark.parametrize(
+    "answer",
+    [{"clients": {"rejected": "", "gap": "HTTP 401", "has_failed": True}}, {"failed": True, "msg": "HTTP 401"}],
+)
+@pytest.mark.parametrize(
+    ("accept", "is_refused"), [("", True), ("clients-unchecked", True), ("cleanup-unchecked", False)]
+)
+def test_a_cleanup_keeps_the_rollback_if_the_check_of_the_clients_fails(answer, accept, is_refused):
+    survey = {"removed": [], "upgrades": [{"id": UNDOABLE["id"], "container": {}}]}
+    answer = {"problem": "", "crashes": 0, **answer}
+    fleet, _modules = scripted(Fleet, {"node_health_info": answer}, cleanup_survey=survey, fleet_accept=accept)
+    lines = cleanup_clients.check_clients_before_cleanup(fleet)["lines"]
+    refusal = cleanup_refusal("a", {"a": {"cleanup_survey": fleet.variables["cleanup_survey"]}}, ["a"])
+    assert ("add cleanup-unchecked to fleet_accept" in refusal) == is_refused
+    assert "HTTP 401" in (refusal if is_refused else lines[0])
