@@ -2,12 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The controller's note of the upgrades that preflight has refused: refused.json in fleet_report_dir.
+"""The controller's note of the upgrades that preflight has refused: the directory refused in fleet_report_dir.
 
 A pipeline may answer any failed upgrade with a rollback, which must not undo the upgrade before it. A refused run writes
 nothing on a node, so it cannot leave the note of awaited.py. The report cannot serve either, because a rollback replaces it.
 
-The file has a target and a time for each product and host. An entry has no effect once the node has a later upgrade.
+Each product and host has a file with a target and a time, because each host is inspected in a process of its own.
+A file has no effect once the node has a later upgrade.
 A controller with another fleet_report_dir does not see it.
 """
 
@@ -17,42 +18,37 @@ import json
 import time
 from collections.abc import Mapping
 from pathlib import Path
-from typing import TypedDict
+from urllib.parse import quote
 
 from ...module_utils._errors import FleetError
 from .._report import files
 
-NAME = "refused.json"
-
-
-class _Refusal(TypedDict):
-    target: str
-    time: float
+DIRECTORY = "refused"
 
 
 def add(report_dir: str, targets: Mapping[tuple[str, str], str]) -> None:
     """Note a refused upgrade, given its target for each product and host."""
     if not targets:
         return
-    refusals = _read(report_dir)
+    texts = {}
     for (product, host), target in targets.items():
-        refusals.setdefault(product, {})[host] = {"target": target, "time": time.time()}
-    files.write(Path(report_dir), {NAME: files.dumped(refusals)})
+        texts[_file_name(product, host)] = files.dumped({"target": target, "time": time.time()})
+    files.write(Path(report_dir, DIRECTORY), texts)
 
 
 def target_since(report_dir: str, product: str, host: str, moment: float) -> str:
     """Return the target of a node's upgrade that was refused after a moment, or ""."""
-    refusal = _read(report_dir).get(product, {}).get(host)
-    if not refusal or refusal["time"] <= moment:
-        return ""
-    return refusal["target"]
-
-
-def _read(report_dir: str) -> dict[str, dict[str, _Refusal]]:
-    path = Path(report_dir, NAME)
+    path = Path(report_dir, DIRECTORY, _file_name(product, host))
     if not path.exists():
-        return {}
+        return ""
     try:
-        return json.loads(path.read_bytes())
+        refusal = json.loads(path.read_bytes())
     except (OSError, ValueError) as error:
         raise FleetError(f"{path} cannot be read: {error}", remedy="delete it") from error
+    if refusal["time"] <= moment:
+        return ""
+    return str(refusal["target"])
+
+
+def _file_name(product: str, host: str) -> str:
+    return f"{product}-{quote(host, safe='')}.json"

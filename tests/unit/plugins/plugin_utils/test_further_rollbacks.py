@@ -131,7 +131,9 @@ def test_a_rollout_is_awaited_until_the_next_upgrade_of_the_node(tmp_path):
 
 def test_an_upgrade_that_preflight_has_refused_is_awaited_too(tmp_path):
     record(tmp_path, "r1", "upgrade", EARLIER, age=60)
-    refused_upgrades.add(str(tmp_path / "out"), {("influxdb", "other"): "1.4.3"})
+    refused_upgrades.add(str(tmp_path / "out"), {("influxdb", "rack/other"): "1.4.3"})
+    [of_other_host] = (tmp_path / "out/refused").iterdir()
+    of_other_host.write_text("never read")
     assert detected(tmp_path, "1.3.9", EARLIER).latest_upgrade["awaited"] == ""
 
     host = detected(tmp_path, "1.3.9", EARLIER).host.name
