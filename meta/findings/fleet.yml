@@ -248,6 +248,12 @@ hook-failed:
   severity: error
   meaning: The [preflight hook](../hooks.md#your-own-preflight-checks) failed, did not finish, or set an invalid finding.
   action: Fix the hook, or run with `-e fleet_hook_preflight=`.
+hook-unchecked:
+  severity: blocker
+  meaning: >-
+    With `fleet_plan_only` or `fleet_plan`, a hook includes a file or a role that is missing, unreadable or named by a variable.
+    The saved plan would not notice an edit of it.
+  action: Name it without a variable, and make it readable. Or review it by other means, and accept the finding in both runs.
 host-managed:
   severity: info
   meaning: Configuration management, automatic updates, a pin or a watchdog can change the package, its settings or its service.

@@ -5,14 +5,16 @@
 """Finds the files that a hook brings into a run, so that a saved plan approves them with the hook.
 
 The hook is read, not run. Its task files, variable files, scripts and roles are followed to any depth, whatever their
-conditions. A name that a variable supplies is not seen, nor is a role of a collection.
+conditions. A name that leads to no readable file, such as one that a variable supplies, is reported as unseen.
 """
 
 from __future__ import annotations
 
 import functools
+import importlib
 import os
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -28,6 +30,8 @@ _SUBDIRECTORIES = (".", "tasks", "vars", "files")
 """Where Ansible looks for a relative name."""
 _ROLE_PARTS = ("defaults", "handlers", "meta", "tasks", "vars")
 _YAML_SUFFIXES = (".yml", ".yaml")
+_OWN_ROLES = "dbfleet.upgrade."
+"""A plan approves no code of this collection."""
 
 
 class _Reference(NamedTuple):
@@ -35,22 +39,30 @@ class _Reference(NamedTuple):
     is_role: bool
 
 
-def included_files(hook: Path) -> list[Path]:
-    """Return the readable files that a hook names, directly or through others."""
+class Includes(NamedTuple):
+    files: list[Path]
+    unseen: list[str]
+
+
+def includes_of(hook: Path) -> Includes:
+    """Return the readable files that a hook names, directly or through others, and the names that lead to none."""
     files = [hook.resolve()]
+    unseen = set()
     pending = [(hook, [hook.parent])]
     while pending:
         file, directories = pending.pop()
-        for reference in _references(file.read_bytes()):
-            for path, own_directories in _resolve(reference, directories):
-                if _is_readable(path) and path.resolve() not in files:
+        for reference in _references(file.read_bytes(), is_metadata=file.parent.name == "meta"):
+            if reference.is_role and reference.name.startswith(_OWN_ROLES):
+                continue
+            found = [(path, own) for path, own in _resolve(reference, directories) if os.path.isfile(path)]
+            readable = [(path, own) for path, own in found if os.access(path, os.R_OK)]
+            if not found or readable != found:
+                unseen.add(reference.name or f"an include in {file.name}")
+            for path, own_directories in readable:
+                if path.resolve() not in files:
                     files.append(path.resolve())
                     pending.append((path, own_directories))
-    return files[1:]
-
-
-def _is_readable(path: Path) -> bool:
-    return os.path.isfile(path) and os.access(path, os.R_OK)  # Path.is_file() can raise before Python 3.14
+    return Includes(files[1:], sorted(unseen))
 
 
 def _resolve(reference: _Reference, directories: Sequence[Path]) -> Iterator[tuple[Path, list[Path]]]:
@@ -58,8 +70,7 @@ def _resolve(reference: _Reference, directories: Sequence[Path]) -> Iterator[tup
     if not reference.name:
         return
     if reference.is_role:
-        for parent in (*C.DEFAULT_ROLES_PATH, "."):
-            role = Path(parent, reference.name)
+        for role in _role_directories(reference.name, directories):
             for path in _role_files(role):
                 yield path, [path.parent, role]
         return
@@ -67,6 +78,19 @@ def _resolve(reference: _Reference, directories: Sequence[Path]) -> Iterator[tup
         for subdirectory in _SUBDIRECTORIES:
             path = directory / subdirectory / reference.name
             yield path, [path.parent, *directories]
+
+
+def _role_directories(name: str, directories: Sequence[Path]) -> list[Path]:
+    """Return where a role may be. directories: those of the file that names it, which may be in a role itself."""
+    parents = [*C.DEFAULT_ROLES_PATH, "."]
+    parents += [directory.parent for directory in directories if directory.parent.name == "roles"]
+    candidates = [Path(parent, name) for parent in parents]
+    collection, _dot, role = name.rpartition(".")
+    if collection.count(".") == 1:
+        with suppress(ImportError):
+            package = importlib.import_module(f"ansible_collections.{collection}")
+            candidates += [Path(path, "roles", role) for path in package.__path__]
+    return candidates
 
 
 def _role_files(role: Path) -> Iterator[Path]:
@@ -77,13 +101,13 @@ def _role_files(role: Path) -> Iterator[Path]:
 
 
 @functools.cache  # most hosts have the same hooks
-def _references(content: bytes) -> list[_Reference]:
+def _references(content: bytes, is_metadata: bool) -> list[_Reference]:
     """Return what a file of tasks, or a role's metadata, names."""
     try:
         document = yaml.load(content, Loader=yaml.BaseLoader)  # this loader builds only text, and ignores !vault
     except yaml.YAMLError:  # a script, or an error that Ansible reports
         return []
-    if isinstance(document, dict):
+    if is_metadata and isinstance(document, dict):
         return [_Reference(_name_in(role), is_role=True) for role in document.get("dependencies", ())]
     return list(_references_of_tasks(document))
 
@@ -105,6 +129,8 @@ def _references_of_tasks(tasks: Any) -> Iterator[_Reference]:
 def _name_in(arguments: Any) -> str:
     """Return the file or role in an action's arguments, which are a mapping or text such as "file=a.yml"."""
     if not isinstance(arguments, dict):
+        if "{{" in str(arguments).partition(" ")[0]:  # the spaces within an expression separate nothing
+            return str(arguments)
         words = str(arguments).split()
         if words and "=" not in words[0]:
             return words[0]

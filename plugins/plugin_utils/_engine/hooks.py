@@ -11,13 +11,14 @@ import os
 from collections.abc import Sequence
 from pathlib import Path
 
-from ...module_utils._errors import FleetError
+from ...module_utils._errors import FleetError, name_list
+from ...module_utils._evidence import unknown
 from ...module_utils._host.files import digest_of
 from .._ansible.invocation import command_line
-from .._records import Facts, HostVars
+from .._records import Facts, Finding, HostVars
 from .._records.change import Outcome
 from .._records.run import HostSettings
-from .hook_includes import included_files
+from .hook_includes import includes_of
 from .settings import requested
 
 _SUCCESS = ("done", "nothing", "waiting")
@@ -58,13 +59,32 @@ def _find(name: str, file: str, directories: Sequence[Path]) -> str:
     raise FleetError(f"fleet_hook_{name} was not found", f"a task file at {' or '.join(searched)}")
 
 
-def hook_digests(facts: Facts) -> dict[str, str]:
-    """Return the SHA-256 of each of a host's hooks with the files that it includes, by hook name."""
+def _files_of(facts: Facts) -> dict[str, str]:
     files = dict(facts.get("fleet_hook_files") or {})
     if facts.get("fleet_preflight_tasks"):
         files["preflight"] = facts["fleet_preflight_tasks"]
+    return files
+
+
+def review_blockers(facts: Facts) -> list[Finding]:
+    """Return the blocker for what a host's hooks include, and a saved plan cannot approve."""
+    unseen = []
+    for name, file in _files_of(facts).items():
+        try:
+            unseen += [f"{included} in the {name} hook" for included in includes_of(Path(file)).unseen]
+        except OSError:
+            unseen.append(f"the {name} hook")
+    if not unseen:
+        return []
+    cause = f"no readable file was found for {name_list(unseen)}"
+    remedy = "name each file and role without a variable, and make it readable; or review those files by other means"
+    return [unknown("hook-unchecked", "whether the hooks change after the plan's review", cause, remedy, unseen)]
+
+
+def hook_digests(facts: Facts) -> dict[str, str]:
+    """Return the SHA-256 of each of a host's hooks with the files that it includes, by hook name."""
     digests = {}
-    for name, file in files.items():
+    for name, file in _files_of(facts).items():
         try:
             digests[name] = _digest_with_includes(file)
         except OSError:
@@ -76,7 +96,7 @@ def hook_digests(facts: Facts) -> dict[str, str]:
 def _digest_with_includes(file: str) -> str:
     """Return a digest of contents only, because the jobs of a pipeline can have different directories."""
     own_digest = digest_of(file)
-    included = [digest_of(str(path)) for path in included_files(Path(file))]
+    included = [digest_of(str(path)) for path in includes_of(Path(file)).files]
     if not included:
         return own_digest
     return hashlib.sha256(" ".join([own_digest, *included]).encode()).hexdigest()

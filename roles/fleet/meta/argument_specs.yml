@@ -166,7 +166,7 @@ argument_specs:
           - The side effects, O(fleet_soak_time), O(fleet_deadline) and O(fleet_skip_refused) are not compared with the plan.
           - An edited hook can run without a review in three cases. The preflight hook runs before the plans are compared.
             An upgraded node repeats its unfinished hooks from the current files. The task files, variable files, scripts and roles
-            of a hook are compared only if it names them without a variable, and if they are not in a collection.
+            of a hook are not compared if a variable names them and you accept C(hook-unchecked).
         type: str
         default: ""
       fleet_plan_only:

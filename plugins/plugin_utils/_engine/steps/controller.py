@@ -25,8 +25,9 @@ from ..._records.packages import PackageRequest, RequestedPackage
 from ..._records.plan import PlannerNode, PlannerOptions, Planning
 from ..._records.run import HostSelection, RunInfo, RunSettings
 from ..._steps.errors import reason
+from ..._steps.scope import flag
 from ..._versions import is_later
-from .. import package_files, planning, refused_upgrades, waves
+from .. import hooks, package_files, planning, refused_upgrades, waves
 from ..backup_plan import BackupPlan
 from ..detection import plan_nodes
 from ..packages import architecture_errors
@@ -178,9 +179,12 @@ def plan(fleet: Fleet) -> None:
     run = fleet.run
     nodes = plan_nodes(run.selected_hosts, fleet.host.hostvars, fleet.direction)
     errors = doubts(run.selected_hosts, fleet.host.hostvars)
+    is_reviewed = bool(run.settings.get("plan")) or flag(run.settings["plan_only"])
     for node in nodes:
         if node["name"] in errors:
             node["findings"].insert(0, errors[node["name"]])
+        if is_reviewed:
+            node["findings"] += hooks.review_blockers(fleet.host.hostvars[node["name"]])
     backups = BackupPlan(nodes, fleet.host.hostvars, has_deadline=bool(run.settings.get("deadline")))
     backups.decide()
     result = _call_planner(fleet, nodes)

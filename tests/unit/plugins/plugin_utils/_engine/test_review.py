@@ -4,11 +4,15 @@
 
 """fleet_accept by host, and what a saved plan lets it accept."""
 
+import sys
+from types import SimpleNamespace
+
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cleanup import Cleanup
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import hooks
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.detection import plan_nodes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import review, stage
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages, finding
@@ -196,6 +200,43 @@ def test_a_plan_approves_the_files_that_a_hook_includes(tmp_path, monkeypatch, t
     assert (
         "a file that it includes" in planner.run(checkout("other", "edited"), artifact=saved)["plan"]["verdict_reason"]
     )
+
+
+@pytest.mark.parametrize(
+    ("task", "unseen"),
+    [
+        ("include_tasks: '{{ site }}.yml'", "{{ site }}.yml"),
+        ("include_role: {name: '{{ role }}'}", "{{ role }}"),
+        ("include_tasks: missing.yml", "missing.yml"),
+        ("include_tasks: private.yml", "private.yml"),
+        ("include_vars: {dir: settings}", "an include in hook.yml"),
+        ("import_role: {name: acme.absent.drain}", "acme.absent.drain"),
+        ("import_role: {name: dbfleet.upgrade.fleet}", ""),
+        ("include_vars: packages.yml", ""),
+    ],
+)
+def test_an_include_that_a_plan_cannot_approve_is_a_blocker(tmp_path, monkeypatch, task, unseen):
+    (tmp_path / "hook.yml").write_text(f"- {task}\n")
+    (tmp_path / "private.yml").write_text("[]")
+    (tmp_path / "packages.yml").write_text("dependencies: [curl]")
+    monkeypatch.setattr("os.access", lambda path, _mode: path.name != "private.yml")
+    blockers = hooks.review_blockers({"fleet_hook_files": {"always": str(tmp_path / "hook.yml")}})
+    expected = [("hook-unchecked", [f"{unseen} in the always hook"])] if unseen else []
+    assert [(blocker["id"], blocker["subjects"]) for blocker in blockers] == expected
+
+
+def test_a_plan_approves_a_role_of_a_collection_and_its_dependencies(tmp_path, monkeypatch):
+    roles = tmp_path / "collection/roles"
+    for path, text in {"drain/meta/main.yml": "dependencies: [wait]", "wait/tasks/main.yml": "[]"}.items():
+        (roles / path).parent.mkdir(parents=True)
+        (roles / path).write_text(text)
+    monkeypatch.setitem(sys.modules, "ansible_collections.acme.lb", SimpleNamespace(__path__=[str(roles.parent)]))
+    hook = tmp_path / "hook.yml"
+    hook.write_text("- import_role: {name: acme.lb.drain}\n")
+    saved = save(node_with_hook("always", hook))
+    assert hooks.review_blockers({"fleet_hook_files": {"always": str(hook)}}) == []
+    (roles / "wait/tasks/main.yml").write_text("- ansible.builtin.reboot:\n")
+    assert action.run(node_with_hook("always", hook), artifact=saved)["verdict"] == "refused"
 
 
 def test_a_plan_does_not_approve_a_hook_that_it_could_not_read(tmp_path):

@@ -4,6 +4,7 @@
 
 from contextlib import nullcontext
 from types import SimpleNamespace
+from unittest.mock import MagicMock
 
 import pytest
 
@@ -73,6 +74,23 @@ def test_a_preview_or_a_refused_plan_changes_no_node(verdict, plan_only, check_m
     fleet, _modules = node(run=run, check_mode=check_mode, fleet_path="auto")
     controller.plan(fleet)
     assert fleet.run.planned == planned
+
+
+@pytest.mark.parametrize(
+    ("setting", "ids"),
+    [({}, []), ({"plan_only": "yes"}, ["hook-unchecked"]), ({"plan": "artifact"}, ["hook-unchecked"])],
+)
+def test_a_hook_that_cannot_be_compared_matters_only_for_a_reviewed_plan(monkeypatch, tmp_path, setting, ids):
+    (tmp_path / "hook.yml").write_text("- include_tasks: '{{ site }}.yml'")
+    nodes = [{"name": "a", "findings": []}]
+    monkeypatch.setattr(controller, "plan_nodes", lambda *_arguments: nodes)
+    monkeypatch.setattr(controller, "BackupPlan", MagicMock())
+    monkeypatch.setattr(controller, "_call_planner", lambda *_arguments: {"verdict": "ok", "plan": PLAN})
+    settings = {**dict.fromkeys(RunSettings.__annotations__, ""), "plan_only": "no", **setting}
+    run = {"fleet_settings": settings, "fleet_selected_hosts": []}
+    fleet, _modules = node({}, run=run, check_mode=True, fleet_hook_files={"always": str(tmp_path / "hook.yml")})
+    controller.plan(fleet)
+    assert [found["id"] for found in nodes[0]["findings"]] == ids
 
 
 @pytest.mark.parametrize(
