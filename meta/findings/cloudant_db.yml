@@ -173,6 +173,10 @@ members-changed:
   severity: error
   meaning: The members changed during the upgrade.
   action: Check `-name` in `vm.args`.
+members-unchecked:
+  severity: blocker
+  meaning: A restore cannot read `/_membership`, usually for lack of a login. A member that the backup lacks, or members that do not connect, would go unnoticed.
+  action: Correct the inventory's credentials. Or check the members yourself, before and after the restore, and accept the finding.
 membership-differs:
   severity: error
   meaning: The nodes report different members, or the new Erlang could not connect to the old.

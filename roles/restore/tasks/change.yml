@@ -12,7 +12,7 @@
     - name: Start it once all are replaced; or stop, replace and start a single node
       dbfleet.upgrade.fleet_step: {step: restore.start}
 
-    - name: Check that the members see each other
+    - name: Verify the server, and any members and replications
       dbfleet.upgrade.fleet_step: {step: restore.verify}
 
   rescue:

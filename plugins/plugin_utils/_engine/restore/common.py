@@ -77,11 +77,6 @@ def ask_replaced_server(node: Restore) -> None:
     product_of_backup(node).ask_replaced_server()
 
 
-def verify_cluster(node: Restore) -> list[str]:
-    product_of_backup(node).require_connected()
-    return []
-
-
 def follow_up_product(node: Restore) -> Iterator[str]:
     return product_of_backup(node).follow_up()
 

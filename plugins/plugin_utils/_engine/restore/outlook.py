@@ -55,7 +55,7 @@ def expected(node: Restore) -> Iterator[Finding]:
         message = f"Could not check whether the restore opens the server, or brings back revoked logins: {problem}"
         yield node.finding("access-unchecked", "blocker", message, "remove the cause, or check both after the restore")
     if "problem" not in prediction:
-        _require_admin(node, prediction)
+        yield from _about_admin(node, prediction)
         yield from _about_logins(node, prediction)
         yield from _about_retention(node, prediction)
 
@@ -65,17 +65,22 @@ def _rejected(node: Restore) -> str:
     return f"The backup does not accept the inventory's {variables} as an administrator's"
 
 
-def _require_admin(node: Restore, prediction: Outlook) -> None:
-    """Refuse fleet_restore_keep without a login for the restored server. Its peers would act before anyone could."""
+def _about_admin(node: Restore, prediction: Outlook) -> Iterator[Finding]:
+    """Foresee a lack of a login for the restored server. With fleet_restore_keep, its peers would act before anyone could."""
     product = product_of_backup(node)
     lacks_login = prediction["checks_logins"] and "username" not in product.credentials()
-    if node.keep and product.has_peers and (lacks_login or prediction["will_be_rejected"]):
+    if not lacks_login and not prediction["will_be_rejected"]:
+        return
+    if node.keep and product.has_peers:
         raise FleetError(
             f"fleet_restore_keep={node.keep} needs an administrator of the restored server. {_rejected(node)}",
             remedy=f"set them to what was valid at {timestamp(node.found['manifest']['began'])}, and let a running server"
             " accept that too. If that is lost, see docs/restore_by_hand.md#if-the-credentials-are-lost",
             reason="credentials",
         )
+    if len(node.members) > 1:
+        message = f"The run will be unable to check that the restored members see each other. {_rejected(node)}"
+        yield node.finding("members-unchecked", "blocker", message, "check /_membership yourself after the restore")
 
 
 def about_undo(node: Restore) -> Iterator[Finding]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from .....module_utils._couchdb.node.node import erlang_host
 from .....module_utils._errors import FleetError
 from .....module_utils._restore.records import Sending
 from .....module_utils._text import plural
@@ -18,6 +19,14 @@ from ... import utility
 from .. import choice, couchdb_peers, erlang_names
 from ..scope import Restore
 from .product import Product, listed
+
+UNCHECKED = "members-unchecked"
+UNCHECKED_REMEDY = (
+    "set cloudant_db_admin_user and cloudant_db_admin_password to a login that the server accepts, and run again;"
+    f" or check /_membership yourself, and add {UNCHECKED} to fleet_accept"
+)
+LOOPBACK = ("127.0.0.1", "localhost", "nohost")
+"""No other machine can connect to a node with one of these in its Erlang name."""
 
 
 class CouchDB(Product):
@@ -54,7 +63,12 @@ class CouchDB(Product):
         try:
             peers = restored_members.peers(node, node.server)
         except FleetError as error:
-            node.notes += [f"Could not check for members outside the inventory: {error.problem}"]
+            is_reachable = erlang_host(node.server["node"]) not in LOOPBACK
+            if is_reachable and choice.needs_acceptance(node.host.name, node.found_by_member):
+                message = (
+                    f"Could not check for members outside the inventory, whose newer data would mix: {error.problem}"
+                )
+                node.findings += [node.finding(UNCHECKED, "blocker", message, UNCHECKED_REMEDY)]
             return
         choice.require_known(peers, self._erlang_names(), backup)
 
@@ -68,7 +82,7 @@ class CouchDB(Product):
         if self._acts_for_peers():
             couchdb_peers.list_deletions(self.node)
 
-    def require_connected(self) -> None:
+    def _require_connected(self) -> None:
         node = self.node
         expected = self._erlang_names()
         if len(expected) == 1:
@@ -76,7 +90,10 @@ class CouchDB(Product):
         try:
             connected = restored_members.wait_for(node, node.server, expected)
         except FleetError as error:  # the inventory's credentials may be newer than the backup, or missing
-            node.notes += [f"Could not check that the members see each other: {error.problem}"]
+            problem = f"Could not check that the restored members see each other: {error.problem}"
+            if UNCHECKED not in node.accept:
+                raise FleetError(problem, remedy=UNCHECKED_REMEDY, reason=UNCHECKED) from error
+            node.notes += [problem]
             return
         if strangers := sorted(set(connected) - set(expected)):
             raise FleetError(
@@ -90,6 +107,7 @@ class CouchDB(Product):
             raise FleetError(problem, remedy=remedy, reason="member-down")
 
     def follow_up(self) -> Iterator[str]:
+        self._require_connected()
         if self._acts_for_peers() and not utility.is_dry_run(self.node):
             yield from couchdb_peers.follow_up(self.node)
 

@@ -57,10 +57,8 @@ class Product:
     def ask_replaced_server(self) -> None:
         """Note in facts what only the server knows that is about to stop."""
 
-    def require_connected(self) -> None:
-        """Raise FleetError unless a started member sees just the others."""
-
     def follow_up(self) -> Iterator[str]:
+        """Verify the started server, and yield the operator's next steps."""
         yield from ()
 
     # Its words

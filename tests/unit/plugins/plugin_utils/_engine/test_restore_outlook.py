@@ -59,6 +59,16 @@ def test_each_wider_access_is_a_decision_of_its_own(found, ids):
     assert stopping(node_with(found)) == ids
 
 
+@pytest.mark.parametrize(
+    ("found", "ids"),
+    [({"will_be_rejected": True}, ["members-unchecked"]), ({"checks_logins": True}, ["members-unchecked"]), ({}, [])],
+)
+def test_a_cluster_that_will_reject_the_run_needs_its_decision_before_any_change(monkeypatch, found, ids):
+    monkeypatch.setattr(Restore, "members", ["a", "b"])
+    monkeypatch.setattr(Restore, "_options", lambda _node, _name: {"host": "a"})
+    assert stopping(node_with(found, "couchdb")) == ids
+
+
 @pytest.mark.parametrize(("can_lengthen", "ids"), [(True, []), (False, ["retention-shortened"])])
 def test_a_shorter_duration_needs_a_decision_only_if_it_cannot_be_lengthened(can_lengthen, ids):
     forecast = {"policy": POLICY, "usual": 60 * DAY, "duration": 60 * DAY}

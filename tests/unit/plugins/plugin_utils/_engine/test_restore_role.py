@@ -12,7 +12,13 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import serving
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import couchdb_peers, steps
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.scope import CAUSE, NEXT_STEPS, Restore
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.products.couchdb import CouchDB
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.scope import (
+    CAUSE,
+    FOUND,
+    NEXT_STEPS,
+    Restore,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.steps import restored_members
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine.test_restore_outlook import (
@@ -26,6 +32,8 @@ BEFORE = (steps.list_backups, steps.choose, steps.approve, steps.prepare)
 CHANGE = (steps.stop, steps.replace, steps.start, steps.verify)
 INCOMPLETE = "cluster-incomplete"
 REPEATED = "restore-repeated"
+UNCHECKED = "members-unchecked"
+DENIED = {"failed": True, "msg": "401", "reason": "credentials"}
 DECISION = "restore-repeated:19700102T010000Z"
 NO_REPLICATIONS = {"jobs": [], "job_count": 0, "own_ids": [], "peer_ids": [], "databases": {}, "unchecked": 0}
 
@@ -334,10 +342,32 @@ def test_a_member_that_does_not_connect_fails_every_run(cluster, monkeypatch):
     assert cluster.run() == cluster.run() == ["member-down"] * 3
 
 
-def test_without_credentials_the_verdict_names_the_missing_check(cluster):
-    cluster.response = {"failed": True, "msg": "401", "reason": "credentials"}
-    assert cluster.run() == ["done"] * 3
-    assert "Could not check that the members see each other" in cluster.reason()
+def test_members_that_cannot_be_listed_need_a_decision(cluster):
+    cluster.response = DENIED
+    assert (cluster.run(), cluster.changes) == ([UNCHECKED] * 3, [])
+    assert cluster.run(fleet_accept=["restore-replaces", UNCHECKED]) == ["done"] * 3
+    assert "Could not check that the restored members see each other" in cluster.reason()
+
+
+def test_a_restored_cluster_fails_every_run_until_its_members_can_be_checked(cluster):
+    cluster.running = dict.fromkeys(HOSTS, False)
+    membership, cluster.response = cluster.response, DENIED
+    assert cluster.run() == cluster.run() == [UNCHECKED] * 3
+    assert set(cluster.states.values()) == {"started"}
+    cluster.response = membership
+    assert cluster.run() == ["nothing"] * 3
+
+
+@pytest.mark.parametrize(("name", "ids"), [("couchdb@127.0.0.1", []), ("couchdb@db1.example.com", [UNCHECKED])])
+def test_a_server_that_no_member_can_reach_needs_no_login(name, ids):
+    server = {"role": "cloudant_db", "members": ["a"], "node": name, "container": {}}
+    found = {"name": "r1", "manifest": {"server": server}, "current": {"running": True}}
+    found.update(unfinished={}, restored=False)
+    run = {"fleet_start": {"peers": {}}}
+    variables = {FOUND: found, "groups": {"all": ["a"]}}
+    node, _modules = scripted(Restore, {"cloudant_node_info": DENIED}, direction="restore", run=run, **variables)
+    CouchDB(node).require_cluster()
+    assert [blocker["id"] for blocker in node.findings] == ids
 
 
 def test_a_member_with_search_must_clear_its_indexes_first(cluster):
