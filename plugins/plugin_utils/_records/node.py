@@ -221,6 +221,7 @@ class RejectedClients(TypedDict, total=False):
     rejected: str
     subjects: list[str]
     gap: str  # why some clients cannot be seen, or ""
+    has_failed: bool  # the gap is an error of the check, not only what the server does not record
 
 
 class HealthInfo(ModuleResult, total=False):
