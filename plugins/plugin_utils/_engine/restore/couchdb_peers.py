@@ -82,11 +82,14 @@ def expected(node: Restore) -> list[Finding]:
     known = replications.merged(_records(node))
     if not replications.may_have_any(known):  # without any record, follow_up() asks the restored server
         return []
+    if node.keep == RESTORED and node.is_undo:
+        return [node.finding(UNLISTED, "blocker", text.NOT_IN_UNDO, text.UNDO_CHOICES)]
     message = text.affected(known, node.keep, obstacle)
     if not node.keep:
         return [node.finding(SKIPPED, "blocker", message, text.choices(node.keep))]
     if node.keep == RESTORED and obstacle:
-        return [node.finding(UNLISTED, "blocker", message, text.choices(node.keep))]
+        remedy = "start the server, and give the inventory a login that it accepts"
+        return [node.finding(UNLISTED, "blocker", message, remedy)]
     return [node.finding("restore-replaces", "warning", message, text.choices(node.keep), kind="peers")]
 
 
@@ -180,7 +183,9 @@ def _resync(node: Restore, keep: str, restored_at: float) -> None:
         # A job that was created after the backup has left a trace only on the replaced server.
         node.next_steps += text.for_peers(known, command, is_certain=bool(node.replications) and not known["unchecked"])
     if keep == RESTORED and known["databases"]:
-        if not sequences:
+        if node.is_undo and UNLISTED in node.accept:
+            node.next_steps += [text.NOT_IN_UNDO]
+        elif not sequences:
             left.append(text.NOT_IN_UNDO if node.is_undo else text.no_sequences(node.found["path"]))
         elif deleted["complete"] or result["is_repeat"]:
             node.next_steps += [_repetition(node, text.REPEAT_IF_MISSING)]

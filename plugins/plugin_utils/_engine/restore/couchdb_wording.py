@@ -41,6 +41,9 @@ UNLISTED = (
 )
 AWAITS_DELETIONS = "Deletions may still arrive from the peers: do the next steps."
 NOT_IN_UNDO = "An undo overrules only the deletions that the running server has listed. Check for missing documents."
+UNDO_CHOICES = (
+    "use -e fleet_restore_keep=newer to let the peers' deletions apply, or add deletions-unlisted to fleet_accept"
+)
 PEER_LOGIN = {
     "host": '{{ lookup("env", "PEER_HOST", default=undef()) }}',
     "port": '{{ lookup("env", "PEER_PORT") or 5984 }}',
@@ -93,11 +96,7 @@ def choices(keep: str) -> str:
     """Return the blocker's remedy."""
     readers = "stop the programs that read _changes, which must start again from 0"
     if keep == RESTORED:
-        return (
-            f"stop whatever made the deletions, and {readers}."
-            " To list the deletions, the restore needs this server running, and accepting the inventory's login."
-            " The replications can keep running"
-        )
+        return f"stop whatever made the deletions, and {readers}. The replications can keep running"
     if keep:
         return f"{readers}. The replications can keep running"
     return f"add {CHOICES}. Beforehand, {readers}. The replications can keep running"

@@ -89,6 +89,15 @@ def test_replications_need_a_choice(keep, running, stopping):
     assert [found["id"] for found in findings if found["severity"] == "blocker"] == stopping
 
 
+def test_an_undo_that_keeps_its_documents_needs_its_decision_before_the_change(monkeypatch):
+    monkeypatch.setattr(Restore, "is_undo", True)
+    node = restore(OWN, {"survey": OWN}, RESYNCED, running=True, keep="restored", accept=["deletions-unlisted"])
+    node.sequences = ""
+    [blocker] = couchdb_peers.expected(node)
+    assert (blocker["id"], blocker["severity"]) == ("deletions-unlisted", "blocker")
+    assert text.NOT_IN_UNDO in follow_up(node)
+
+
 def test_without_a_record_the_restored_server_decides():
     assert couchdb_peers.expected(restore(None)) == []
     assert follow_up(restore(None, {"changed": False})) == [text.CHANGES_READERS]
