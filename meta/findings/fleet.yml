@@ -49,6 +49,10 @@ certificate-expired:
   severity: blocker
   meaning: The restored server would use a certificate that has expired.
   action: Put a valid certificate and its key in place first, or accept the finding.
+certificate-unchecked:
+  severity: blocker
+  meaning: The restored server has a certificate whose expiry cannot be read, usually because the node lacks `openssl`.
+  action: Install `openssl`. If you accept the finding, an expired certificate stays in place.
 change-bypassed:
   severity: warning
   meaning: A newer version than the last run left was installed from outside.

@@ -23,6 +23,7 @@ import time
 
 from .._backup.contents import links_on
 from .._backup.manifest import FILES
+from .._host.command import run_command
 from .._host.paths import os_path
 from .._host.procfs import read_text
 from .._host.start_needs import key_pair_problems
@@ -34,6 +35,12 @@ from . import listing
 
 CERTIFICATE = re.compile(r"(?m)^-----BEGIN CERTIFICATE-----([^-]+)-----END")
 KEY = re.compile(r"(?m)^-----END [A-Z ]*PRIVATE KEY-----")
+# In the output of openssl x509. Python's public functions read only a peer's or a CA's certificate.
+NOT_AFTER = re.compile(r"Not After *: (.+ GMT)")
+NAME = re.compile(r"\s(?:CN=|DNS:)([^,\s]+)")
+ADDRESS = re.compile(r"IP Address:([^,\s]+)")
+OPENSSL_SECONDS = 30
+UNKNOWN = float("inf")
 
 Pair = collections.namedtuple("Pair", ["certificate", "key"])
 
@@ -160,12 +167,12 @@ class Certificates(object):
         """Return the names of the certificates that return with their keys, in place of unusable ones."""
         return sorted({self._names(pair.certificate)[0] for pair in self._broken})
 
-    def expired(self):
+    def expiries(self):
         # type: () -> Dict[str, float]
-        """Return the Unix time at which each certificate of the restored server has expired, by its name."""
+        """Return the Unix time at which each certificate of the restored server expires, or UNKNOWN, by its name."""
         files = {pair.certificate: self._present(pair.certificate) for pair in self._sound}
         files.update((pair.certificate, self._copies + pair.certificate) for pair in self._broken)
-        return {self._names(path)[0]: _expiry(file) for path, file in files.items() if _has_expired(file)}
+        return {self._names(path)[0]: _expiry(file) for path, file in files.items()}
 
 
 def _walk(copies):
@@ -206,19 +213,16 @@ def _match(certificate, key):
 
 
 def _decoded(path):
-    # type: (str) -> Dict[str, Any]
-    """Return a file's first certificate as getpeercert() would, or {} if it has none."""
-    try:
-        # OpenSSL's parser, in every Python since 2.6. The public functions read only a peer's or a CA's certificate.
-        return ssl._ssl._test_decode_cert(path)  # type: ignore[attr-defined]
-    except EnvironmentError:
-        return {}
+    # type: (str) -> str
+    """Return the text of a file's first certificate, or "" if it has none or the node lacks openssl."""
+    options = ["-noout", "-text", "-certopt", "no_issuer", "-nameopt", "sep_multiline,sname"]
+    return run_command(["openssl", "x509", "-in", path] + options, stall_timeout=OPENSSL_SECONDS).out
 
 
 def _expiry(path):
     # type: (str) -> float
-    not_after = _decoded(path).get("notAfter")
-    return ssl.cert_time_to_seconds(not_after) if not_after else float("inf")
+    not_after = NOT_AFTER.search(_decoded(path))
+    return ssl.cert_time_to_seconds(not_after.group(1)) if not_after else UNKNOWN
 
 
 def _has_expired(path):
@@ -229,10 +233,6 @@ def _has_expired(path):
 def hosts_of(path):
     # type: (str) -> Set[str]
     """Return the names and addresses for which a file's first certificate is issued, each name also without its domain."""
-    certificate = _decoded(path)
-    fields = list(certificate.get("subjectAltName", ()))
-    for part in certificate.get("subject", ()):
-        fields += part
-    names = {value.lower() for kind, value in fields if kind in ("DNS", "commonName")}
-    addresses = {value.strip() for kind, value in fields if kind == "IP Address"}
-    return names | addresses | {name.partition(".")[0] for name in names}
+    text = _decoded(path)
+    names = {name.lower() for name in NAME.findall(text)}
+    return names | set(ADDRESS.findall(text)) | {name.partition(".")[0] for name in names}

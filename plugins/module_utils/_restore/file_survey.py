@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import os
 import pwd
+import time
 
 from .._backup import groups
 from .._backup.meter import Meter
@@ -18,7 +19,7 @@ from .._host.paths import os_path, path_text
 from .._product_names import product_of
 from .._typing import Any, Dict, List  # noqa: F401
 from . import listing, old_settings
-from .certificates import Certificates
+from .certificates import UNKNOWN, Certificates
 from .records import Files  # noqa: F401
 from .relocation import MACHINE
 
@@ -30,13 +31,14 @@ def survey_files(backup, manifest):
     # type: (str, Dict[str, Any]) -> Files
     """Return the result files of node_restore. Raises FleetError if a file of the backup is missing."""
     strays = verify_listing(backup, manifest, Meter())
-    expired = Certificates(backup, manifest).expired()
+    expiries = sorted(Certificates(backup, manifest).expiries().items())
     left_out = [file for file in manifest.get("left_out", []) if file["path"]]
     missing = [file for file in left_out if not os.path.exists(os_path(file["path"]))]
     return {
         "strays": strays[:MAX_STRAYS],
         "stray_count": len(strays),
-        "expired": [{"path": path_text(path), "time": moment} for path, moment in sorted(expired.items())],
+        "expired": [{"path": path_text(path), "time": moment} for path, moment in expiries if moment < time.time()],
+        "unread_certificates": [path_text(path) for path, moment in expiries if moment == UNKNOWN],
         "missing": missing,
         "missing_groups": groups.missing(manifest.get("groups", [])),
         "missing_users": missing_users(backup, manifest),

@@ -164,6 +164,7 @@ Files = TypedDict(
         "strays": "List[str]",
         "stray_count": int,
         "expired": "List[ExpiredCertificate]",
+        "unread_certificates": "List[str]",
         "missing": "List[Dict[str, str]]",
         "missing_groups": "List[Dict[str, str]]",
         "missing_users": "List[str]",

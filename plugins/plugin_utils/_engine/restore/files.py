@@ -13,7 +13,7 @@ from ....module_utils._restore.records import Files
 from ....module_utils._text import plural
 from ..._node.checks import finding
 from ..._records import Finding
-from ..._report.formatting import timestamp
+from ..._report.formatting import names, timestamp
 from .scope import Restore
 
 
@@ -41,6 +41,9 @@ def expected(node: Restore) -> list[Finding]:
         message = f"The restored server's certificate {certificate['path']} expired at {timestamp(certificate['time'])}"
         remedy = "put a valid certificate and its key in place first. The restore keeps them"
         findings.append(finding("certificate-expired", "blocker", message, remedy, subjects=[certificate["path"]]))
+    if unread := files.get("unread_certificates"):
+        message = f"Could not check whether the restored server's certificate has expired: {names(unread)}"
+        findings.append(finding("certificate-unchecked", "blocker", message, "install openssl on the node", unread))
     return findings
 
 

@@ -16,6 +16,8 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import manifest, writing
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import certificates
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.file_survey import survey_files
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore import test_node_restore, test_undo
 
@@ -249,6 +251,18 @@ def test_an_expired_certificate_gives_way_to_a_valid_one(tmpdir, pem, layout, mo
     site.install("old")
     now = time.time()
     monkeypatch.setattr(time, "time", lambda: now + 2 * 86400)
+    site.restore()
+    assert site.served() == pem["new"]
+
+
+@pytest.mark.parametrize("layout", [plain])
+def test_a_certificate_that_cannot_be_read_is_named_and_stays(tmpdir, pem, layout, monkeypatch):
+    site = Site(tmpdir, pem, layout)
+    site.back_up()
+    site.install("new")
+    assert site.survey()["unread_certificates"] == []
+    monkeypatch.setattr(certificates, "run_command", lambda _argv, **_options: Result(127, "", "no openssl"))
+    assert site.survey()["unread_certificates"] == [str(site.path("cert"))]
     site.restore()
     assert site.served() == pem["new"]
 

@@ -34,6 +34,15 @@ def test_a_missing_file_and_an_expired_certificate_are_said_beforehand():
     assert (expired["id"], expired["severity"]) == ("certificate-expired", "blocker")
 
 
+def test_a_certificate_that_cannot_be_read_needs_a_decision():
+    [finding] = files.expected(found(unread_certificates=["/cert.pem"]))
+    assert (finding["id"], finding["severity"], finding["subjects"]) == (
+        "certificate-unchecked",
+        "blocker",
+        ["/cert.pem"],
+    )
+
+
 def test_a_group_that_the_host_lacks_is_said_beforehand():
     [finding] = files.expected(found(missing_groups=[{"user": "influxdb", "group": "ssl-cert"}]))
     assert "influxdb reads files through the group ssl-cert" in finding["message"]
