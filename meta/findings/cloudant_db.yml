@@ -175,7 +175,7 @@ members-changed:
   action: Check `-name` in `vm.args`.
 members-unchecked:
   severity: blocker
-  meaning: A restore cannot read `/_membership`, usually for lack of a login. A member that the backup lacks, or members that do not connect, would go unnoticed.
+  meaning: A restore cannot read `/_membership`, usually for lack of a login. An unknown or a disconnected member would go unnoticed.
   action: Correct the inventory's credentials. Or check the members yourself, before and after the restore, and accept the finding.
 membership-differs:
   severity: error

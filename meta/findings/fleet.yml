@@ -206,7 +206,9 @@ data-stranded:
   action: Stop the service, and install that version again. For CouchDB, accept the finding only if you have restored the older data yourself.
 deletions-unlisted:
   severity: blocker
-  meaning: With `fleet_restore_keep=restored`, the CouchDB server that is replaced cannot list its deletions, so they can arrive from its peers again. An undo can never rule that out.
+  meaning: >-
+    With `fleet_restore_keep=restored`, the CouchDB server that is replaced cannot list its deletions, so they can arrive from its peers again.
+    An undo can never rule that out.
   action: Start the server, and check the login. If you accept the finding, do the steps that the result lists.
 detect-failed:
   severity: error

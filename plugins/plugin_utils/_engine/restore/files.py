@@ -43,7 +43,7 @@ def expected(node: Restore) -> list[Finding]:
         findings.append(finding("certificate-expired", "blocker", message, remedy, subjects=[certificate["path"]]))
     if unread := files.get("unread_certificates"):
         message = f"Could not check whether the restored server's certificate has expired: {names(unread)}"
-        findings.append(finding("certificate-unchecked", "blocker", message, "install openssl on the node", unread))
+        findings.append(finding("certificate-unchecked", "blocker", message, "install openssl there", subjects=unread))
     return findings
 
 

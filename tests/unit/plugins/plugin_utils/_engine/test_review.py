@@ -236,7 +236,7 @@ def test_a_plan_approves_a_role_of_a_collection_and_its_dependencies(tmp_path, m
     saved = save(node_with_hook("always", hook))
     assert hooks.review_blockers({"fleet_hook_files": {"always": str(hook)}}) == []
     (roles / "wait/tasks/main.yml").write_text("- ansible.builtin.reboot:\n")
-    assert action.run(node_with_hook("always", hook), artifact=saved)["verdict"] == "refused"
+    assert planner.run(node_with_hook("always", hook), artifact=saved)["verdict"] == "refused"
 
 
 def test_a_plan_does_not_approve_a_hook_that_it_could_not_read(tmp_path):
