@@ -13,7 +13,6 @@ __metaclass__ = type
 
 import copy
 import os
-import time
 
 from .._backup.job import Job, patience_for
 from .._backup.location import RESTORE_JOB
@@ -80,8 +79,6 @@ class Call(object):
         # type: () -> Found
         """Return the result of state=inspected, or that of check mode."""
         record = Record(self.state_dir)
-        if self.options["state"] == "absent":
-            return {"changed": _can_abandon(record), "finished": True}
         work = self._work_on(self._choose(record), record, Meter())
         found = _describe(work, self._earlier(work))
         if self.options["state"] == "inspected":
@@ -135,16 +132,14 @@ class Call(object):
         record = Record(self.state_dir)
         if self.options["state"] != "absent":
             work = self._work_on(self._choose(record), record, meter)
-        elif _can_abandon(record):
+        elif record.fields and not record.has(states.STARTED):
             work = self._work_on(record.backup(), record, meter)
         else:
             return {"changed": False, "finished": True}
-        _require_supported(work)
         if self._is_done(work):
             return _describe(work, self._earlier(work))
         self._require_ready(work)
 
-        began = time.time()
         before = (copy.deepcopy(record.fields), record.is_unfinished())
         host = work.host
         try:
@@ -156,7 +151,6 @@ class Call(object):
             self._swap_lock.release()
         found = _describe(work, serving.finished_restore(work.backup, record, host, work.is_drill, accept=[]))
         found["changed"] = before != (record.fields, record.is_unfinished())
-        found["seconds"] = round(time.time() - began, 2)
         return found
 
     def _require_ready(self, work):
@@ -196,20 +190,6 @@ class Call(object):
         holder = self._swap_lock.holder()
         problem = "The change {0} is running on the node, as process {1}".format(holder.get("id"), holder.get("pid"))
         return FleetError(problem, remedy="wait until it has ended, and repeat the restore", reason="busy")
-
-
-def _can_abandon(record):
-    # type: (Record) -> bool
-    return bool(record.fields) and not record.has(states.STARTED)
-
-
-def _require_supported(work):
-    # type: (Work) -> None
-    if REBUILD in work.manifest and not work.host.product.can_rebuild:
-        raise FleetError("Only a member of a CouchDB cluster can be rebuilt", reason="format")
-    if work.manifest["product"] not in PRODUCTS:
-        problem = "node_restore cannot restore a backup of {product}".format(**work.manifest)
-        raise FleetError(problem, remedy="use the playbook dbfleet.upgrade.restore", reason="format")
 
 
 def _is_restored(work, earlier):
@@ -280,8 +260,6 @@ def _describe(work, earlier):
         "notes": own.get("notes", []),
         "downtime": own.get("downtime"),
         "stopped_at": own.get("stopped_at"),
-        "bytes": manifest["allocated_bytes"],
-        "seconds": 0.0,
     }  # type: Found
     found.update(work.backup)  # type: ignore[typeddict-item]
     return found

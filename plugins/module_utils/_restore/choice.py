@@ -13,9 +13,10 @@ import os
 from .._backup import damage, location, manifest, order
 from .._backup.job import bounded
 from .._backup.machine import has_hostname
+from .._backup.overview import hosts_with_backups
 from .._errors import FleetError, name_list
 from .._host import run_state
-from .._host.paths import matches, os_path, path_text
+from .._host.paths import os_path, path_text
 from .._product_names import AMBIGUOUS, concerns, how_to_choose, labels, product_of
 from .._typing import Any, Dict, List, Optional  # noqa: F401
 from . import relocation
@@ -124,18 +125,11 @@ def _no_backup(directory, host):
     # type: (str, str) -> FleetError
     problem = "{0} has no backup of {1}".format(directory, host)
     remedy = "mount it, or correct fleet_backup_dir, which must be the directory above those of the hosts"
-    others = _hosts_with_backups(directory)
+    others = hosts_with_backups(directory)
     if others:
         problem += ". It has backups of " + name_list(others)
         remedy = "to restore one of those on this machine, pass -e fleet_backup_host=NAME; or correct fleet_backup_dir"
     return FleetError(problem, remedy=remedy, reason="directory")
-
-
-def _hosts_with_backups(directory):
-    # type: (str) -> List[str]
-    """Return the inventory names in a directory that may also hold other things."""
-    manifests = matches(os_path(directory), os.path.join("*", "*", manifest.FINISHED))
-    return sorted({path_text(path.split(os.sep)[-3]) for path in manifests})
 
 
 def _newer_own_backup(directory, host, chosen):

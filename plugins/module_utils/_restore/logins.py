@@ -19,7 +19,6 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from .._http.client import basic_auth
 from .._typing import Any, Dict, List, Optional, Sequence  # noqa: F401
 from .records import Login, ServerState  # noqa: F401
 
@@ -51,14 +50,6 @@ def label(kind, name):
 def add(logins, name, secret, rights=()):
     # type: (Dict[str, Login], str, str, Sequence[str]) -> None
     logins[name] = {"name": name, "secret": secret, "rights": list(rights)}
-
-
-def with_password(kind, credentials):
-    # type: (str, Dict[str, Any]) -> OwnLogin
-    if not credentials.get("username"):
-        return OwnLogin("", "", {})
-    headers = basic_auth(credentials["username"], credentials.get("password"))
-    return OwnLogin(label(kind, credentials["username"]), credentials.get("password") or "", headers)
 
 
 def digest(secret):

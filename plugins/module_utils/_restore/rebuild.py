@@ -87,13 +87,6 @@ def try_cookie(work):
     return bounded(lambda: couchdb_files.try_cookie(backup, peers), work.backup["directory"], preparation.CHECK_SECONDS)
 
 
-def require_credentials(work):
-    # type: (Work) -> None
-    login = work.options.get("credentials") or {}
-    if not login.get("username") or not login.get("password"):
-        raise FleetError("A rebuild needs an administrator", remedy="set credentials", reason="credentials")
-
-
 def provide_copies(work):
     # type: (Work) -> None
     """Start over if the configuration was removed during an interruption. The peers have the data."""
@@ -242,7 +235,7 @@ PROCEDURE = Procedure(
     wording=Wording("rebuild", replaced="former", placed="rebuilt", other_choice="choose another backup"),
     check=check,
     predict=try_cookie,
-    preparation=[require_credentials, provide_copies],
+    preparation=[provide_copies],
     beginning=[steps.describe_server, steps.announce_stop, steps.choose_destinations],
     change=[
         Stage(states.STOPPED, [steps.stop_service]),

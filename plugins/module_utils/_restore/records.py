@@ -189,8 +189,6 @@ _Node = TypedDict(
         "notes": "List[str]",
         "downtime": "Optional[float]",
         "stopped_at": "Optional[float]",
-        "bytes": int,
-        "seconds": float,
     },
     total=False,
 )

@@ -153,11 +153,11 @@ def count(value: float | str | None) -> str:
 # Text.
 
 
-def names(all_names: Sequence[str], most: int = FEW) -> str:
-    """Return "a", "a and b", "a, b and c", or, when there are more than most, "a, b, c and 4 more"."""
+def names(all_names: Sequence[str], most: int = FEW, total: int = 0) -> str:
+    """Return "a", "a and b", "a, b and c", or "a, b, c and 4 more". total: the count, if these are only the first."""
     parts = list(all_names[:most])
-    if len(all_names) > most:
-        parts.append(f"{len(all_names) - most} more")
+    if further := max(total, len(all_names)) - len(parts):
+        parts.append(f"{further} more")
     last = parts.pop()
     if not parts:
         return last

@@ -18,20 +18,16 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._couchdb.api.api import api_version
 from ..._couchdb.backup import header
 from ..._couchdb.backup.losses import SHARD, SHARD_MAP
-from ..._couchdb.config import config, ini
+from ..._couchdb.config import config, ini, shared_settings
 from ..._errors import FleetError
 from ..._host import files as host_files
 from ..._host.paths import os_path, path_text
 from ..._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import SCHEDULER
 from .. import logins
-from ..logins import OwnLogin  # noqa: F401
 from ..record import Record  # noqa: F401
 from ..records import Identity, Login, ServerState  # noqa: F401
-from ..server_files import (
-    ServerFiles,  # noqa: F401
-    rewrite,
-)
+from ..server_files import ServerFiles  # noqa: F401
 from ..variables import VariablePlace  # noqa: F401
 from . import couchdb_files
 from .product import Hold, Product
@@ -59,7 +55,7 @@ OWN_NOUVEAU = re.compile(r"\w+://(localhost|127\.[\d.]+|\[::1\])([:/]|$)")
 
 class CouchDB(Product):
     records = ("maintenance_copies.json", "maintenance_views.jsonl")
-    can_rebuild = True
+    login_kind = "admin"
 
     def identity(self):
         # type: () -> Optional[Identity]
@@ -139,7 +135,9 @@ class CouchDB(Product):
 
         found = {}  # type: Dict[str, Login]
         for admin, password in passwords.items():
-            logins.add(found, logins.label("admin", admin), logins.stored_password(password), [logins.ADMINISTRATOR])
+            logins.add(
+                found, logins.label(self.login_kind, admin), logins.stored_password(password), [logins.ADMINISTRATOR]
+            )
         for (section, key), value in configured.items():
             if section == "jwt_keys":
                 logins.add(found, ini.label((section, key)), logins.digest(value))
@@ -154,10 +152,6 @@ class CouchDB(Product):
             "checks_logins": bool(passwords),
             "requires_login": "true" in required,
         }
-
-    def own_login(self, credentials):
-        # type: (Dict[str, Any]) -> OwnLogin
-        return logins.with_password("admin", credentials)
 
     def hold(self, files, place):
         # type: (ServerFiles, Optional[VariablePlace]) -> Hold
@@ -220,10 +214,4 @@ class _Hold(Hold):
 
     def apply(self, record):
         # type: (Record) -> None
-        path = self._editable[-1]
-        before = self._files.text(path)
-        text = before
-        for name, value in sorted(self._wanted.items()):
-            text = ini.put(text, name, value)
-        ini.require_same(path, before, text, self._wanted)
-        rewrite(path, text)
+        shared_settings.write(self._editable[-1:], dict(self._wanted))

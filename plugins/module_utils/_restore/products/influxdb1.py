@@ -28,7 +28,6 @@ from ..._swap.hooks import Hooks  # noqa: F401
 from ..._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 from ..._version_rules.influxdb import SUBSCRIBER_SWITCH, V2_PREFIX
 from .. import logins
-from ..logins import OwnLogin  # noqa: F401
 from ..records import Forecast, Login, Policy, ServerState  # noqa: F401
 from ..retention import INFINITE
 from ..server_files import ServerFiles  # noqa: F401
@@ -156,7 +155,7 @@ class InfluxDB1(InfluxDB):
             policies = list(_policies(files, metastore))
             digests = meta_file.password_digests(metadata)
             for user in metastore["users"]:
-                logins.add(found, logins.label("user", user["name"]), digests[user["name"]], _rights(user))
+                logins.add(found, logins.label(self.login_kind, user["name"]), digests[user["name"]], _rights(user))
         if found and configured.get("http", "shared-secret"):
             logins.add(found, "[http] shared-secret", logins.digest(configured.get("http", "shared-secret")))
 
@@ -172,10 +171,6 @@ class InfluxDB1(InfluxDB):
             "checks_logins": requires_login,
             "requires_login": requires_login,
         }
-
-    def own_login(self, credentials):
-        # type: (Dict[str, Any]) -> OwnLogin
-        return logins.with_password("user", credentials)
 
     def lengthen(self, forecast, send, headers):
         # type: (Forecast, Callable[..., Any], Dict[str, str]) -> None

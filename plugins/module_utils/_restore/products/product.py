@@ -16,10 +16,11 @@ import contextlib
 
 from ..._errors import FleetError
 from ..._host.paths import os_path
+from ..._http.client import basic_auth
 from ..._swap.hooks import Hooks
 from ..._swap.request import Node  # noqa: F401
 from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
-from ..logins import OwnLogin
+from ..logins import OwnLogin, label
 from ..record import Record  # noqa: F401
 from ..records import Forecast, Identity, ServerState  # noqa: F401
 from ..server_files import ServerFiles  # noqa: F401
@@ -34,7 +35,8 @@ class Product(object):
     records = ()  # type: Tuple[str, ...]
     """The files in the state directory that only its upgrades write."""
     has_retention = False
-    can_rebuild = False
+    login_kind = "user"
+    """What messages call a login with a name and a password."""
 
     def __init__(self, manifest, node, state_dir):
         # type: (Dict[str, Any], Node, str) -> None
@@ -120,7 +122,10 @@ class Product(object):
     def own_login(self, credentials):
         # type: (Dict[str, Any]) -> OwnLogin
         """credentials: the option of node_restore."""
-        return OwnLogin(key="", password="", headers={})
+        if not credentials.get("username"):
+            return OwnLogin(key="", password="", headers={})
+        headers = basic_auth(credentials["username"], credentials.get("password"))
+        return OwnLogin(label(self.login_kind, credentials["username"]), credentials.get("password") or "", headers)
 
     def can_lengthen(self):
         # type: () -> bool

@@ -57,11 +57,6 @@ def take_turn(node: Restore) -> None:
     node.turns = [node.members[0] if len(node.members) > 1 else ""]
 
 
-def would(node: Restore, subject: str) -> str:
-    """Return the outcome of a dry run."""
-    return f"{subject} would {'begin' if node.findings else 'be resumed'}"
-
-
 # The product's part
 
 

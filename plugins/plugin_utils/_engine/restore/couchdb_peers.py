@@ -11,14 +11,12 @@ from contextlib import suppress
 
 from ....module_utils._couchdb.peers.resync import RESTORED, mark_of
 from ....module_utils._errors import FleetError
-from ..._ansible.invocation import given_options
 from ..._products.cloudant_db import replications
 from ..._products.cloudant_db.steps import restored_members
 from ..._records import Facts, Finding, Result
 from ..._records.full_backup import Replications
 from ..._steps.modules import CLOUDANT_COPIES_INFO
 from ..._steps.scope import flag
-from ..playbook_command import PlaybookCommand
 from . import couchdb_wording as text
 from .scope import SEQUENCES, Restore
 
@@ -199,13 +197,7 @@ def _resync(node: Restore, keep: str, restored_at: float) -> None:
 
 def _repetition(node: Restore, purpose: str) -> str:
     """Return a step with the command that applies fleet_restore_keep again, and replaces nothing."""
-    choice = {
-        "fleet_hosts": ",".join(node.members),
-        "fleet_product": node.backup_product,
-        "fleet_backup_name": node.found["name"],
-        "fleet_restore_keep": node.keep,
-    }
-    return PlaybookCommand(given_options(), node.variables).restore_step(purpose, choice)
+    return node.next_command(purpose, fleet_backup_name=node.found["name"], fleet_restore_keep=node.keep)
 
 
 def _addresses(node: Restore) -> list[Facts]:

@@ -59,7 +59,7 @@ def affected(known: Replications, keep: str, obstacle: str) -> str:
     if known["jobs"]:
         jobs = [f"{job['name']} ({job['source']} to {job['target']})" for job in known["jobs"]]
         noun = "replication" if known["job_count"] == 1 else "replications"
-        sentences.append(f"This server runs the {noun} {_first(jobs, known['job_count'])}")
+        sentences.append(f"This server runs the {noun} {names(jobs, SHOWN, known['job_count'])}")
     if databases := databases_with(known, COUCHDB):
         sentences.append(
             f"Jobs that run on other servers, or have ended, have left checkpoints in {names(databases, SHOWN)}"
@@ -82,14 +82,6 @@ def affected(known: Replications, keep: str, obstacle: str) -> str:
     else:
         sentences.append("After a restore, replications skip documents without an error, or repeat deletions")
     return ". ".join(sentences)
-
-
-def _first(listed: Sequence[str], count: int) -> str:
-    """Name the first few of count items."""
-    shown = list(listed[:SHOWN])
-    if count > len(shown):
-        shown.append(f"{count - len(shown)} more")
-    return names(shown, len(shown))
 
 
 def choices(keep: str) -> str:
@@ -155,7 +147,7 @@ def problems(result: Result, has_sequences: bool) -> list[str]:
 
 
 def _documents(sample: Facts) -> str:
-    return _first(sample["first"], sample["count"])
+    return names(sample["first"], SHOWN, sample["count"])
 
 
 def no_sequences(path: str) -> str:

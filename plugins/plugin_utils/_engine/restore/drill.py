@@ -11,10 +11,8 @@ from collections.abc import Iterator
 from ....module_utils._errors import FleetError
 from ....module_utils._host.undo_points import NO_DATA
 from ....module_utils._restore.records import Holding, Outlook
-from ..._ansible.invocation import given_options
 from ..._records import Finding
 from ..._report.formatting import names
-from ..playbook_command import PlaybookCommand
 from .products.registry import product_of_backup
 from .scope import Restore
 
@@ -22,17 +20,8 @@ DRILL = "-e fleet_restore_drill=true"
 MANUAL = "docs/drill.md"
 
 
-def _refusal(problem: str, remedy: str) -> FleetError:
+def refusal(problem: str, remedy: str) -> FleetError:
     return FleetError(f"No drill is possible. {problem}", remedy=remedy, reason="drill")
-
-
-def require_consistent(node: Restore) -> None:
-    """Refuse a drill that the other settings rule out."""
-    if node.keep == "newer" or (node.keep and product_of_backup(node).has_peers):
-        raise _refusal(
-            f"fleet_restore_keep={node.keep} is about replication peers, and a drill contacts none",
-            "unset one of fleet_restore_keep and fleet_restore_drill",
-        )
 
 
 def require_possible(node: Restore, prediction: Outlook) -> None:
@@ -40,12 +29,12 @@ def require_possible(node: Restore, prediction: Outlook) -> None:
     sending = prediction["sending"]
     if "problem" in sending:
         problem = f"What the backup would send could not be read: {sending['problem']}"
-        raise _refusal(problem, "remove the cause, or choose another backup with fleet_backup_name")
+        raise refusal(problem, "remove the cause, or choose another backup with fleet_backup_name")
     if sending["obstacle"]:
-        raise _refusal(sending["obstacle"]["problem"], sending["obstacle"]["remedy"])
+        raise refusal(sending["obstacle"]["problem"], sending["obstacle"]["remedy"])
     is_serving = node.found["current"]["running"] and not node.found["unfinished"]
     if is_serving and _may_be_in_place(node) and not prediction["hold"].get("is_marked"):
-        raise _refusal(
+        raise refusal(
             "This machine may have written the backup, and the drill would replace its running server",
             "run the drill on a spare, with fleet_backup_host. If this machine is the spare, stop the service first",
         )
@@ -117,11 +106,7 @@ def follow_up(node: Restore, review: Outlook) -> list[str]:
 
 
 def _ending(node: Restore) -> str:
-    choice = {
-        "fleet_hosts": node.host.name,
-        "fleet_product": node.backup_product,
-        "fleet_restore_drill": "false",
-    }
+    choice = {"fleet_restore_drill": "false"}
     if node.source != node.host.name:
         choice["fleet_backup_host"] = node.source
     if node.keep:
@@ -130,4 +115,4 @@ def _ending(node: Restore) -> str:
     purpose += " Then restore its newest backup without the drill"
     if node.given_package:
         purpose += ", and with the same fleet_package"
-    return PlaybookCommand(given_options(), node.variables).restore_step(purpose, choice)
+    return node.next_command(purpose, **choice)

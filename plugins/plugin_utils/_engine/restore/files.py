@@ -9,8 +9,6 @@ from __future__ import annotations
 import posixpath
 import shlex
 
-from ....module_utils._restore.records import Files
-from ....module_utils._text import plural
 from ..._node.checks import finding
 from ..._records import Finding
 from ..._report.formatting import names, timestamp
@@ -21,7 +19,9 @@ def expected(node: Restore) -> list[Finding]:
     files = node.found.get("files", {})
     findings = []
     if files.get("strays"):
-        findings.append(_strays(node.found["path"], files))
+        paths = [posixpath.normpath(f"{node.found['path']}/{path}") for path in files["strays"]]
+        message = f"Files that are not part of the backup are not restored: {names(paths, total=files['stray_count'])}"
+        findings.append(finding("restore-replaces", "warning", message, "nothing, if a NAS or its clients added them"))
     for file in files.get("missing", ()):
         message = f"{file['setting']} names {file['path']}, which is neither in the backup nor on this host"
         remedy = "put it there first, or the server may not start"
@@ -45,11 +45,3 @@ def expected(node: Restore) -> list[Finding]:
         message = f"Could not check whether the restored server's certificate has expired: {names(unread)}"
         findings.append(finding("certificate-unchecked", "blocker", message, "install openssl there", subjects=unread))
     return findings
-
-
-def _strays(backup: str, files: Files) -> Finding:
-    paths = ", ".join(posixpath.normpath(f"{backup}/{path}") for path in files["strays"])
-    if further := files["stray_count"] - len(files["strays"]):
-        paths += f" and {plural(further, 'other')}"
-    message = f"Files that are not part of the backup are not restored: {paths}"
-    return finding("restore-replaces", "warning", message, "nothing, if a NAS or its clients have added them")

@@ -49,10 +49,6 @@ def prepare(node: Restore) -> None:
     reach(node, "prepared")
 
 
-def planned(node: Restore) -> str:
-    return common.would(node, f"The restore of {node.found['name']}")
-
-
 def already_done(node: Restore) -> str:
     return wording.already_restored(node.found, "drop its databases first")
 
@@ -69,7 +65,7 @@ PROCEDURE = Procedure(
     decisions=[loss, common.about_backup],
     preparation=[prepare, common.take_turn],
     follow_up=[],
-    planned=planned,
+    subject=wording.subject,
     success=wording.success,
     already_done=already_done,
     after_failure=after_failure,

@@ -42,7 +42,9 @@ def require_drill(node: Restore) -> None:
     """Refuse a drill that the settings rule out, or that cannot follow an unfinished restore which was none."""
     if not node.wants_drill:
         return
-    drill.require_consistent(node)
+    if node.keep == "newer" or (node.keep and product_of_backup(node).has_peers):
+        problem = f"fleet_restore_keep={node.keep} is about replication peers, and a drill contacts none"
+        raise drill.refusal(problem, "unset one of fleet_restore_keep and fleet_restore_drill")
     if node.found["unfinished"] and not node.found["unfinished"].get("is_drill"):
         drill.require_possible(node, _query(node, "predicted"))
 

@@ -31,7 +31,8 @@ class Procedure:
 
     In such a step, each line after the first is a command. One that does work itself sets node.entered.
     """
-    planned: Text
+    subject: Text
+    """What a dry run says would begin."""
     success: Text
     already_done: Text
     after_failure: Step

@@ -175,11 +175,6 @@ def _next_steps(node: Restore) -> list[str]:
     return steps
 
 
-def planned(node: Restore) -> str:
-    verb = "be resumed" if node.found["unfinished"] else "begin"
-    return f"The rebuild from its peers would {verb}"
-
-
 def already_done(node: Restore) -> str:
     how_to_repeat = repetition.how_to_repeat(node.found_by_member)
     return f"Already rebuilt from its peers.{wording.moved_aside(node.found)} To rebuild it again, {how_to_repeat}"
@@ -201,7 +196,7 @@ PROCEDURE = Procedure(
     decisions=[rebuild_checks.findings, repetition.blockers],
     preparation=[given_package.stage, lambda node: node.reach("prepared")],
     follow_up=[],
-    planned=planned,
+    subject=lambda _node: "The rebuild from its peers",
     success=success,
     already_done=already_done,
     after_failure=after_failure,

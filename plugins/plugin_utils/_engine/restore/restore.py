@@ -38,11 +38,6 @@ def loss(node: Restore) -> list[Finding]:
     return [wording.loss(node, sentences)]
 
 
-def planned(node: Restore) -> str:
-    node.notes += ["A dry run does not verify the files' checksums"]
-    return common.would(node, f"The restore of {node.found['name']}")
-
-
 def already_done(node: Restore) -> str:
     return wording.already_restored(node.found, repetition.how_to_repeat(node.found_by_member))
 
@@ -70,7 +65,7 @@ PROCEDURE = Procedure(
     ],
     preparation=[given_package.stage, common.copy_backup, common.ask_replaced_server],
     follow_up=[machine.follow_up, outlook.follow_up, common.follow_up_product, undo.next_steps],
-    planned=planned,
+    subject=wording.subject,
     success=wording.success,
     already_done=already_done,
     after_failure=after_failure,

@@ -13,6 +13,7 @@ from ....module_utils._errors import FleetError, error_in
 from ....module_utils._host.undo_points import UNDO
 from ....module_utils._product_names import product_of
 from ....module_utils._restore.records import Found, Outlook
+from ..._ansible.invocation import given_options
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
 from ..._records import Facts, Finding, Severity
@@ -20,6 +21,7 @@ from ..._records.full_backup import Replications
 from ..._report.formatting import names
 from ..._steps.modules import NODE_RESTORE
 from ..._steps.scope import Fact
+from ..playbook_command import PlaybookCommand
 from .choice import successors
 
 FOUND = "__restore_found"
@@ -105,6 +107,11 @@ class Restore(Fleet):
     def finding(self, id_: str, severity: Severity, message: str, remedy: str, kind: str = "") -> Finding:
         """Return a finding about the chosen backup."""
         return finding(id_, severity, message, remedy, subjects=[self.found["name"]], kind=kind)
+
+    def next_command(self, purpose: str, **choice: str) -> str:
+        """Return a next step with the command that restores the same servers, with some other settings."""
+        selection = {"fleet_hosts": ",".join(self.members), "fleet_product": self.backup_product}
+        return PlaybookCommand(given_options(), self.variables).restore_step(purpose, {**selection, **choice})
 
     def members_before(self, step: str) -> list[str]:
         """Return the members that have not reached a step."""

@@ -102,7 +102,9 @@ def prepare(node: Restore) -> None:
         _follow_up(node)  # fleet_restore_keep may be new
         _set_outcome(node, "done" if node.entered else "nothing", procedure.already_done(node))
     elif utility.is_dry_run(node):
-        _set_outcome(node, "planned", procedure.planned(node))
+        verb = "begin" if node.findings else "be resumed"  # a resumed run has nothing left to decide
+        node.notes += ["A dry run does not verify the files' checksums"]
+        _set_outcome(node, "planned", f"{procedure.subject(node)} would {verb}")
     else:
         for step in procedure.preparation:
             step(node)

@@ -18,8 +18,8 @@ ACCEPT = "add restore-replaces to fleet_accept"
 def loss(node: Restore, details: list[str]) -> Finding:
     name = node.found["name"]
     began = min(found["manifest"]["began"] for found in node.found_by_member.values())
-    subject = f"A copy from {name} lacks" if node.wants_drill else f"Restoring {name} loses"
-    message = f"{subject} the writes and other changes of {LABELS[node.backup_product]} since {timestamp(began)}"
+    opening = f"A copy from {name} lacks" if node.wants_drill else f"Restoring {name} loses"
+    message = f"{opening} the writes and other changes of {LABELS[node.backup_product]} since {timestamp(began)}"
     return node.finding("restore-replaces", "blocker", ". ".join([message, *details]), ACCEPT)
 
 
@@ -31,6 +31,10 @@ def version_change(found: Found) -> str:
     if current in (manifest["version"], manifest["server"]["package"]["version"]):
         return f"The version stays {manifest['version']}"
     return f"The version changes from {current} to {manifest['version']}"
+
+
+def subject(node: Restore) -> str:
+    return f"The restore of {node.found['name']}"
 
 
 def success(node: Restore) -> str:

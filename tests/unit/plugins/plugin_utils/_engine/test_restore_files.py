@@ -23,7 +23,7 @@ def test_a_plain_backup_gets_no_remark():
 def test_strays_are_a_warning():
     [finding] = files.expected(found(strays=["../@eaDir", ".DS_Store"], stray_count=9))
     assert finding["severity"] == "warning"
-    assert finding["message"].endswith("/backups/db1/@eaDir, /backups/db1/first/.DS_Store and 7 others")
+    assert finding["message"].endswith("/backups/db1/@eaDir, /backups/db1/first/.DS_Store and 7 more")
 
 
 def test_a_missing_file_and_an_expired_certificate_are_said_beforehand():
