@@ -21,6 +21,7 @@ __all__ = [
     'Collection',
     'Container',
     'Dict',
+    'Final',
     'FrozenSet',
     'Generator',
     'Iterable',
@@ -47,6 +48,7 @@ if sys.version_info >= (3, 8):
         Collection,
         Container,
         Dict,
+        Final,
         FrozenSet,
         Generator,
         Iterable,
@@ -72,7 +74,9 @@ else:
             return self
 
     Any = BinaryIO = Callable = Generator = IO = Match = Optional = Pattern = Type = Union = _Placeholder()
-    Collection = Container = Dict = FrozenSet = Iterable = Iterator = List = Mapping = Sequence = Set = Tuple = Any
+    Collection = Container = Dict = Final = FrozenSet = Iterable = Iterator = List = Mapping = Sequence = Set = (
+        Tuple
+    ) = Any
 
     def TypedDict(name, _fields, total=True):
         return type(name, (dict,), {})

@@ -25,6 +25,7 @@ from .._host.paths import os_path, path_text
 from .._product_names import product_of
 from .._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from . import location, manifest, order
+from .records import Manifest  # noqa: F401
 
 RESTORE = "put intact files back, or run dbfleet.upgrade.restore, which chooses the newest whole backup"
 MOUNT_OR_RESTORE = RESTORE + ". If the data disk is only not mounted, stop the server, mount it, and start it"
@@ -36,7 +37,7 @@ class Stored(object):
     """A backup. Only one that has just been copied has a meter, and can be compared with the server's own files."""
 
     def __init__(self, path, written, meter=None):
-        # type: (str, Dict[str, Any], Any) -> None
+        # type: (str, Manifest, Any) -> None
         self.path = path
         self.manifest = written
         self.meter = meter

@@ -14,6 +14,7 @@ from .._host.paths import free_space, os_path, path_text
 from .._host.procfs import mount_entries, read_text
 from .._typing import Any, Dict  # noqa: F401
 from . import damage
+from .records import Manifest  # noqa: F401
 
 NETWORK_TYPES = ("nfs", "nfs4", "cifs", "smb3", "ceph", "lustre", "fuse.glusterfs", "fuse.sshfs")
 LOOPBACK = ("localhost", "127.", "[::1]")
@@ -40,7 +41,7 @@ def inspect(directory, host, state_dir, find_losses):
 
 
 def _summary(path, written):
-    # type: (str, Dict[str, Any]) -> Dict[str, Any]
+    # type: (str, Manifest) -> Dict[str, Any]
     return {
         "name": path_text(os.path.basename(path)),
         "path": path_text(path),

@@ -18,7 +18,8 @@ import re
 import socket
 
 from .._host.procfs import read_text
-from .._typing import Any, Dict, List, Optional  # noqa: F401
+from .._typing import List, Optional  # noqa: F401
+from .records import Machine, MachineComparison, Manifest  # noqa: F401
 
 LOCAL_ROUTE = re.compile(r"-- ([\d.]+)\n(?:\s+/.*\n)*?\s+/32 host LOCAL")
 """An address of the machine in /proc/net/fib_trie."""
@@ -26,7 +27,7 @@ GLOBAL_SCOPE = "00"
 
 
 def describe():
-    # type: () -> Dict[str, Any]
+    # type: () -> Machine
     """Return the manifest's field machine."""
     return {"id": _identity(), "addresses": own_addresses()}
 
@@ -53,14 +54,14 @@ def own_addresses(proc="/proc"):
 
 
 def has_hostname(manifest):
-    # type: (Dict[str, Any]) -> bool
+    # type: (Manifest) -> bool
     """Return whether this machine has a backup's host name. One of the two may lack the domain."""
     shorter, longer = sorted([manifest["hostname"].lower(), socket.gethostname().lower()], key=len)
     return shorter in (longer, longer.partition(".")[0])
 
 
 def compare(manifest, host):
-    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    # type: (Manifest, str) -> MachineComparison
     """Return the result machine of node_restore. host: this machine's inventory name."""
     present = describe()
     recorded = manifest.get("machine", {})

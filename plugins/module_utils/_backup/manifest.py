@@ -55,6 +55,7 @@ from .._host.store import native, replace
 from .._typing import Any, Dict, Iterator  # noqa: F401
 from .location import require_private, watching
 from .machine import has_hostname
+from .records import Manifest  # noqa: F401
 
 FORMAT = 1
 FINISHED = "manifest.json"
@@ -86,7 +87,7 @@ def is_finished(backup):
 
 
 def write(backup, manifest, name):
-    # type: (str, Dict[str, Any], str) -> None
+    # type: (str, Manifest, str) -> None
     """Write the manifest durably, as PENDING or FINISHED."""
     sealed = dict(manifest, sha256=_checksum(manifest))
     text = json.dumps(sealed, sort_keys=True, indent=2, separators=(",", ": ")) + "\n"
@@ -96,14 +97,14 @@ def write(backup, manifest, name):
 
 
 def _checksum(manifest):
-    # type: (Dict[str, Any]) -> str
+    # type: (Manifest) -> str
     fields = {key: value for key, value in manifest.items() if key != "sha256"}
     text = json.dumps(fields, sort_keys=True, separators=(",", ":"))
     return hashlib.sha256(text.encode("ascii")).hexdigest()
 
 
 def read(backup, name=FINISHED):
-    # type: (str, str) -> Dict[str, Any]
+    # type: (str, str) -> Manifest
     """Return a backup's manifest. Raises FleetError if there is none, or if it cannot be trusted."""
     if status(backup, follow=True) is None:
         raise FleetError("There is no backup {0}".format(path_text(backup)), remedy=CHOOSE_ANOTHER, reason="directory")
@@ -112,7 +113,7 @@ def read(backup, name=FINISHED):
         problem = "The backup {0} is unfinished: it has no {1}".format(path_text(backup), name)
         raise FleetError(problem, remedy=CHOOSE_ANOTHER, reason="unfinished")
     require_private(backup)
-    manifest = _parse(backup, name)
+    manifest = _parse(backup, name)  # type: Any
     if not isinstance(manifest.get("format"), int):
         raise altered(backup, name, "has no valid field format")
     if manifest["format"] != FORMAT:
@@ -129,13 +130,13 @@ def read(backup, name=FINISHED):
 
 
 def peek(backup):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> Manifest
     """Return the rank and the fields of SHAPE that a manifest still has. Its backup may be damaged or unfinished."""
     try:
         manifest = _parse(backup, FINISHED)
     except FleetError:
         return {}
-    found = {}
+    found = {}  # type: Any
     for kind, fields in SHAPE + ((numbers.Real, ("rank",)),):
         for field in fields:
             if isinstance(manifest.get(field), kind):
@@ -196,13 +197,13 @@ def altered(backup, path, problem):
 
 
 def is_own(manifest, host):
-    # type: (Dict[str, Any], str) -> bool
+    # type: (Manifest, str) -> bool
     """Return whether a backup has this machine's inventory name and host name."""
     return bool(manifest["host"] == host and has_hostname(manifest))
 
 
 def require_own(backup, manifest, host):
-    # type: (str, Dict[str, Any], str) -> None
+    # type: (str, Manifest, str) -> None
     """Refuse a backup of another inventory name, or of another machine that had this one."""
     if is_own(manifest, host):
         return
@@ -216,7 +217,7 @@ def require_own(backup, manifest, host):
 
 
 def require_host(backup, manifest, host):
-    # type: (str, Dict[str, Any], str) -> None
+    # type: (str, Manifest, str) -> None
     """Refuse a backup in the directory of another inventory name than its own."""
     if manifest["host"] == host:
         return
@@ -230,7 +231,7 @@ def require_host(backup, manifest, host):
 
 
 def require_entries(backup, manifest):
-    # type: (str, Dict[str, Any]) -> None
+    # type: (str, Manifest) -> None
     """Check the list of entries against the manifest."""
     digest = hashlib.sha256()
     for line in _lines(backup):

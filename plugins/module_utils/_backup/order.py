@@ -17,8 +17,8 @@ import calendar
 import os
 import time
 
-from .._typing import Any, Dict  # noqa: F401
 from . import location, manifest
+from .records import Manifest  # noqa: F401
 
 STEP = 0.001
 
@@ -34,7 +34,7 @@ def rank(backup):
 
 
 def rank_of(written):
-    # type: (Dict[str, Any]) -> float
+    # type: (Manifest) -> float
     """Return the rank of a manifest."""
     return float(max(written.get("rank", 0), written["began"], _start_of_run(written["name"])))
 

@@ -21,6 +21,7 @@ from .._host.paths import matches, os_path, path_text, status
 from .._product_names import product_of
 from .._typing import Any, Dict, List  # noqa: F401
 from . import damage, location, manifest, order
+from .records import Manifest  # noqa: F401
 
 WHOLE = "whole"
 DAMAGED = "damaged"
@@ -107,7 +108,7 @@ def _examined(path, source, host, find_losses):
 
 
 def _require_top_entries(path, written):
-    # type: (str, Dict[str, Any]) -> None
+    # type: (str, Manifest) -> None
     """Refuse a backup whose removal has begun."""
     tops = [manifest.FILES + top for top in written["data"].values()]
     tops += [os.path.join(manifest.PACKAGE, name) for name in written["package"]]

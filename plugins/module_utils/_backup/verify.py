@@ -22,6 +22,7 @@ from .._typing import Any, Dict, Iterator, List, Set  # noqa: F401
 from . import streams
 from .location import watching
 from .manifest import FILES, PACKAGE, altered, entries, require_entries
+from .records import Manifest  # noqa: F401
 from .without_data import is_left_out
 
 OF_FILE_SERVERS = re.compile(r"\.DS_Store$|\._|\.AppleDouble$|\.?@|Thumbs\.db$|desktop\.ini$", re.IGNORECASE)
@@ -29,7 +30,7 @@ OF_FILE_SERVERS = re.compile(r"\.DS_Store$|\._|\.AppleDouble$|\.?@|Thumbs\.db$|d
 
 
 def read_back(backup, manifest, meter):
-    # type: (str, Dict[str, Any], Any) -> None
+    # type: (str, Manifest, Any) -> None
     """Flush each entry of a new backup, and then check it."""
     meter.begin("reading back", manifest["bytes"])
     require_entries(backup, manifest)
@@ -42,7 +43,7 @@ def read_back(backup, manifest, meter):
 
 
 def verify_listing(backup, manifest, meter):
-    # type: (str, Dict[str, Any], Any) -> List[str]
+    # type: (str, Manifest, Any) -> List[str]
     """Raise FleetError for the first file that is missing or of another size. extract.py checks the content.
 
     Return what others have added, relative to the backup. Only listed entries are ever copied, so it does no harm.

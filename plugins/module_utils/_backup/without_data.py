@@ -9,24 +9,26 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from .._runtime.layout import is_below
-from .._typing import Any, Dict, Mapping  # noqa: F401
+from .._typing import Any, Final, Mapping  # noqa: F401
 from .manifest import FILES
+from .records import Manifest  # noqa: F401
 
-REBUILD = "rebuild"
+REBUILD = "rebuild"  # type: Final
 """A key of such a manifest, and of the marker of an unfinished rebuild. No stored backup has it."""
 
 
 def marked(manifest, is_rebuild):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (Manifest, bool) -> Manifest
     """Return a manifest for a rebuild, or for a restore. It may come from the record of either."""
-    copy = {key: value for key, value in manifest.items() if key != REBUILD}
+    copy = manifest.copy()
+    copy.pop(REBUILD, None)
     if is_rebuild:
         copy[REBUILD] = True
     return copy
 
 
 def is_left_out(manifest, entry):
-    # type: (Mapping[str, Any], Mapping[str, Any]) -> bool
+    # type: (Manifest, Mapping[str, Any]) -> bool
     """Return whether an entry of the backup is neither checked nor copied."""
     if REBUILD not in manifest or entry["type"] == "directory":
         return False

@@ -30,6 +30,7 @@ from .contents import Contents, Size, measure, outermost  # noqa: F401 (Size is 
 from .disk_watch import writing_in
 from .job import is_full
 from .meter import Meter
+from .records import Manifest  # noqa: F401
 from .verify import read_back
 from .writer import Writer
 
@@ -155,7 +156,7 @@ class Backup(object):
             files.remove_entry(stage)
 
     def _prove(self, written, meter, prove, find_losses):
-        # type: (Dict[str, Any], Meter, Any, Any) -> Dict[str, Any]
+        # type: (Manifest, Meter, Any, Any) -> Dict[str, Any]
         """Return as much of the proof as the node can give, with the findings of any damage."""
         findings = []
         if find_losses:
@@ -183,9 +184,9 @@ class Backup(object):
         location.require_private(self.path, forbidden=stat.S_IRWXG | stat.S_IRWXO)
 
     def _fill(self, contents, copy_data, meter):
-        # type: (Contents, Callable[[Dict[str, str], Writer, str], None], Meter) -> Dict[str, Any]
+        # type: (Contents, Callable[[Dict[str, str], Writer, str], None], Meter) -> Manifest
         """Copy the files, and return the manifest."""
-        written = {key: self.options[key] for key in ("name", "host", "product", "version", "server")}
+        written = {key: self.options[key] for key in ("name", "host", "product", "version", "server")}  # type: Any
         written.update(format=manifest.FORMAT, hostname=socket.gethostname(), began=time.time())
         written["rank"] = max(written["began"], order.next_rank(self.directory, self.options["host"]))
         written["machine"] = machine.describe()
@@ -205,7 +206,7 @@ class Backup(object):
         return written
 
     def _read_back(self, written, meter):
-        # type: (Dict[str, Any], Meter) -> None
+        # type: (Manifest, Meter) -> None
         try:
             read_back(self.path, written, meter)
         except FleetError as error:
@@ -237,7 +238,7 @@ class Backup(object):
         return self._result(written, changed=False)
 
     def _result(self, written, changed):
-        # type: (Dict[str, Any], bool) -> Dict[str, Any]
+        # type: (Manifest, bool) -> Dict[str, Any]
         top = os.path.join(path_text(self.path), manifest.FILES)
         return {
             "changed": changed,

@@ -27,14 +27,14 @@ __metaclass__ = type
 import os
 import re
 
-from .._typing import Any, Dict, List, Mapping, Optional, Tuple  # noqa: F401
+from .._typing import Any, Dict, Final, List, Mapping, Optional, Tuple  # noqa: F401
 from . import latest
 from .paths import os_path
 from .store import read_json, write_json
 
 Point = Dict[str, Any]
 
-UNDO = "undo"
+UNDO = "undo"  # type: Final
 _NAME = re.compile(r"undo(?:-[1-9]\d*)?\Z")
 _FROM_RECORD = ("manifest", "directory", "places", "mounts", "suffix", "stopped_at")
 
@@ -58,7 +58,7 @@ def name_at(position):
 
 
 def is_empty(former, manifest, has_data):
-    # type: (Mapping[str, Any], Dict[str, Any], bool) -> bool
+    # type: (Mapping[str, Any], Mapping[str, Any], bool) -> bool
     """Return whether a server has nothing to return to. has_data: at the backup's paths.
 
     One that runs, or has another package than the backup, may have its data at other paths.

@@ -29,6 +29,7 @@ __metaclass__ = type
 
 import uuid
 
+from .._backup.records import Manifest  # noqa: F401
 from .._product_names import COUCHDB, INFLUXDB
 from .._restore.call import Call
 from .._restore.container import ContainerHost
@@ -82,7 +83,7 @@ SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
 
 
 def _host_of(manifest, state_dir):
-    # type: (Dict[str, Any], str) -> Any
+    # type: (Manifest, str) -> Any
     if manifest["server"].get("container"):
         return ContainerHost(manifest, state_dir)
     return host_for(manifest, state_dir)

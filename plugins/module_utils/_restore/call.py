@@ -17,6 +17,7 @@ import os
 from .._backup.job import Job, patience_for
 from .._backup.location import RESTORE_JOB
 from .._backup.meter import Meter
+from .._backup.records import Manifest  # noqa: F401
 from .._backup.without_data import REBUILD, marked
 from .._errors import FleetError, problem_of
 from .._host import run_state, undo_points
@@ -56,7 +57,7 @@ class Call(object):
     """options: those of node_restore. make_host(manifest, state_dir) returns a Host, and must import nothing."""
 
     def __init__(self, options, make_host):
-        # type: (Dict[str, Any], Callable[[Dict[str, Any], str], Host]) -> None
+        # type: (Dict[str, Any], Callable[[Manifest, str], Host]) -> None
         self.options = options
         self.state_dir = os_path(options["state_dir"])
         self._make_host = make_host

@@ -23,6 +23,7 @@ import time
 
 from .._backup.contents import links_on
 from .._backup.manifest import FILES
+from .._backup.records import Manifest  # noqa: F401
 from .._host.command import run_command
 from .._host.paths import os_path
 from .._host.procfs import read_text
@@ -49,7 +50,7 @@ class Certificates(object):
     """directory: the backup, or a copy of its list and configuration. A path is a real one at the time of the backup."""
 
     def __init__(self, directory, manifest):
-        # type: (str, Dict[str, Any]) -> None
+        # type: (str, Manifest) -> None
         self._copies = os.path.join(directory, FILES)
         self._replaced = [os_path(path) for path in manifest["configuration"]]
         self._supporting = [os_path(path) for path in manifest["supporting"]]

@@ -14,6 +14,7 @@ from .._backup import damage, location, manifest, order
 from .._backup.job import bounded
 from .._backup.machine import has_hostname
 from .._backup.overview import hosts_with_backups
+from .._backup.records import Manifest  # noqa: F401
 from .._errors import FleetError, name_list
 from .._host import run_state
 from .._host.paths import os_path, path_text
@@ -133,7 +134,7 @@ def _no_backup(directory, host):
 
 
 def _newer_own_backup(directory, host, chosen):
-    # type: (str, str, Dict[str, Any]) -> str
+    # type: (str, str, Manifest) -> str
     """Return the name of this host's newest backup of the product, if that is newer than another host's; or ""."""
     product = product_of(chosen["product"])
     own = [stored.manifest for stored in damage.finished(directory, host)]

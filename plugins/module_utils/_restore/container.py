@@ -19,6 +19,7 @@ import os
 
 from .._backup import manifest as manifests
 from .._backup.contents import followed
+from .._backup.records import Manifest  # noqa: F401
 from .._backup.verify import require_checksum
 from .._container import images, losses, pinning, recreation
 from .._container.backup import DESCRIPTION
@@ -103,7 +104,7 @@ class ContainerHost(Host):
     prefers_inside = False  # see base_of()
 
     def __init__(self, manifest, state_dir):
-        # type: (Dict[str, Any], str) -> None
+        # type: (Manifest, str) -> None
         selection = dict(manifest["server"]["container"]["selection"], state_dir=state_dir)
         self._bound = Binding.of(selection).read()
         selection["bound"] = self._bound.get("name")

@@ -14,10 +14,11 @@ import time
 
 from .._backup import groups
 from .._backup.meter import Meter
+from .._backup.records import Manifest  # noqa: F401
 from .._backup.verify import verify_listing
 from .._host.paths import os_path, path_text
 from .._product_names import product_of
-from .._typing import Any, Dict, List  # noqa: F401
+from .._typing import List  # noqa: F401
 from . import listing, old_settings
 from .certificates import UNKNOWN, Certificates
 from .records import Files  # noqa: F401
@@ -28,7 +29,7 @@ MAX_STRAYS = 3
 
 
 def survey_files(backup, manifest):
-    # type: (str, Dict[str, Any]) -> Files
+    # type: (str, Manifest) -> Files
     """Return the result files of node_restore. Raises FleetError if a file of the backup is missing."""
     strays = verify_listing(backup, manifest, Meter())
     expiries = sorted(Certificates(backup, manifest).expiries().items())
@@ -47,7 +48,7 @@ def survey_files(backup, manifest):
 
 
 def missing_users(backup, manifest):
-    # type: (str, Dict[str, Any]) -> List[str]
+    # type: (str, Manifest) -> List[str]
     """Return the owners of the data that another machine lacks, and that the package does not create."""
     server = manifest["server"]
     if server.get("container") or manifest.get(MACHINE, {}).get("is_original"):

@@ -15,6 +15,7 @@ __metaclass__ = type
 import os
 import time
 
+from .._backup.records import Manifest  # noqa: F401
 from .._cleanup import leftovers, ownership
 from .._host import change_record, files, journal, latest, run_state
 from .._host.copies import CLEANED
@@ -29,7 +30,7 @@ HANDBACK = "handback.json"
 
 
 def announce_leftovers(state_dir, manifest, bases):
-    # type: (str, Dict[str, Any], List[str]) -> None
+    # type: (str, Manifest, List[str]) -> None
     """Tell cleanup beside which paths to look."""
     path = os.path.join(state_dir, leftovers.RECORD)
     record = read_json(path)
@@ -40,7 +41,7 @@ def announce_leftovers(state_dir, manifest, bases):
 
 
 def has_rollback(state_dir, manifest):
-    # type: (str, Dict[str, Any]) -> bool
+    # type: (str, Manifest) -> bool
     """Return whether end_changes() would end a rollback. This reads no record, because a restore must work without."""
     directory = os.path.join(state_dir, "backup")
     for name in run_state.backups(directory):
@@ -87,13 +88,13 @@ def log(record, detail, counts_as_restored=False):
 
 
 def restores(state_dir, manifest):
-    # type: (str, Dict[str, Any]) -> List[Dict[str, Any]]
+    # type: (str, Manifest) -> List[Dict[str, Any]]
     """Return the journal's entries of the finished restores, undos and rebuilds of a backup's product, after 0.7.0."""
     entries = journal.entries_of(state_dir, product_of(manifest["product"]))
     return [entry for entry in entries if entry["phase"] == "restore" and "began" in entry["data"]]
 
 
 def restores_of(state_dir, manifest):
-    # type: (str, Dict[str, Any]) -> List[Dict[str, Any]]
+    # type: (str, Manifest) -> List[Dict[str, Any]]
     """Return the entries of one backup's restores, without drills."""
     return [entry for entry in restores(state_dir, manifest) if entry["data"].get("backup") == manifest["sha256"]]

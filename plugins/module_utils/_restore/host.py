@@ -11,6 +11,7 @@ __metaclass__ = type
 import os
 
 from .._backup.manifest import PACKAGE
+from .._backup.records import Manifest  # noqa: F401
 from .._errors import FleetError, problem_of
 from .._host import files, links, service
 from .._host.paths import list_dir, os_path
@@ -48,7 +49,7 @@ REQUEST_SECONDS = 30
 
 
 def swap_options(manifest, state_dir):
-    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    # type: (Manifest, str) -> Dict[str, Any]
     """Return the options of node_swap from which node_from() builds the access to a backup's server."""
     if not manifest["package"]:
         raise FleetError(
@@ -60,7 +61,7 @@ def swap_options(manifest, state_dir):
 
 
 def host_for(manifest, state_dir):
-    # type: (Dict[str, Any], str) -> Host
+    # type: (Manifest, str) -> Host
     return Host(manifest, node_from(swap_options(manifest, state_dir), Store(state_dir, "").log), state_dir)
 
 
@@ -71,7 +72,7 @@ class Host(object):
     """Whether a mount point's lost+found is the first choice. There, no data is copied during the downtime."""
 
     def __init__(self, manifest, node, state_dir):
-        # type: (Dict[str, Any], Node, str) -> None
+        # type: (Manifest, Node, str) -> None
         node = with_own_probes(node, manifest)
         self.manifest = manifest
         self.node = node

@@ -14,6 +14,7 @@ __metaclass__ = type
 
 import os
 
+from .._backup.records import Manifest  # noqa: F401
 from .._host import files, latest
 from .._host.paths import list_dir, os_path, path_text, status
 from .._host.store import make_dir, read_json, write_json
@@ -45,7 +46,7 @@ def keep_point(record):
 
 
 def point_of(manifest, record):
-    # type: (Dict[str, Any], Record) -> Dict[str, Any]
+    # type: (Manifest, Record) -> Dict[str, Any]
     """Return the point to which an undo returns."""
     return Points(record.state_dir, product_of(manifest["product"])).stopped_at(manifest[UNDO]["time"])
 

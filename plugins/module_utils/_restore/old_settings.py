@@ -17,6 +17,7 @@ import re
 import socket
 
 from .._backup import manifest as manifests
+from .._backup.records import Manifest  # noqa: F401
 from .._errors import FleetError, name_list
 from .._host.paths import os_path, path_text
 from .._host.procfs import read_text
@@ -44,7 +45,7 @@ CHANGE_ADDRESSES = "change each address to one of this machine"
 
 
 def survey(backup, manifest):
-    # type: (str, Dict[str, Any]) -> List[OldSetting]
+    # type: (str, Manifest) -> List[OldSetting]
     """Return the place of each such setting in a backup, and whether the server cannot start with it (is_fatal).
 
     Raises FleetError for one that could not be changed before the start.
@@ -87,12 +88,12 @@ def remedy_for(fatal):
 
 
 def _has_moved(manifest):
-    # type: (Dict[str, Any]) -> bool
+    # type: (Manifest) -> bool
     return manifest.get(MACHINE, {}).get("is_original") is False or responded_elsewhere(manifest)
 
 
 def _files(listed_in, manifest):
-    # type: (str, Dict[str, Any]) -> Iterator[str]
+    # type: (str, Manifest) -> Iterator[str]
     """Yield the small files of the configuration. listed_in: the backup, or a copy of it without the data."""
     tops = [os_path(path) for path in manifest["configuration"] + manifest["supporting"]]
     data = [os_path(path) for path in manifest["data"].values()]
@@ -104,7 +105,7 @@ def _files(listed_in, manifest):
 
 
 def _old_names(manifest):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (Manifest) -> List[str]
     """Return the old machine's names and addresses, without those that this one has too."""
     machine = manifest[MACHINE]
     names = {manifest["hostname"], manifest["hostname"].partition(".")[0], manifest["host"]}
@@ -115,7 +116,7 @@ def _old_names(manifest):
 
 
 def _mentions(text, manifest):
-    # type: (str, Dict[str, Any]) -> bool
+    # type: (str, Manifest) -> bool
     for name in _old_names(manifest):
         if re.search(r"(?<![\w.-]){0}(?![\w-])".format(re.escape(name)), text, re.IGNORECASE):
             return True
@@ -123,7 +124,7 @@ def _mentions(text, manifest):
 
 
 def _of_file(path, copy, manifest):
-    # type: (str, str, Dict[str, Any]) -> Iterator[OldSetting]
+    # type: (str, str, Manifest) -> Iterator[OldSetting]
     text = read_text(copy)
     hosts = hosts_of(copy) if CERTIFICATE.search(text) else set()
     if (
@@ -177,12 +178,12 @@ def _listening_hosts(line):
 
 
 def _cannot_listen(host, manifest):
-    # type: (str, Dict[str, Any]) -> bool
+    # type: (str, Manifest) -> bool
     return host not in ANY_ADDRESS and has_lost_address(manifest, host)
 
 
 def _changes_erlang_name(configured, manifest):
-    # type: (str, Dict[str, Any]) -> bool
+    # type: (str, Manifest) -> bool
     """Return whether Erlang would complete a name with another host name than it had."""
     if "@" in configured or manifest["server"].get("container"):
         return False
@@ -191,7 +192,7 @@ def _changes_erlang_name(configured, manifest):
 
 
 def _of_container(description, manifest):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Iterator[OldSetting]
+    # type: (Dict[str, Any], Manifest) -> Iterator[OldSetting]
     for name, value in sorted(variables(description["container"]).items()):
         if name != "NODENAME" and _mentions(value, manifest):
             yield _setting("the container's variable " + name)

@@ -18,6 +18,7 @@ __metaclass__ = type
 import os
 
 from .._backup.job import bounded
+from .._backup.records import Manifest  # noqa: F401
 from .._couchdb.api.api import api_version, url_path
 from .._couchdb.api.client import connect_locally
 from .._couchdb.backup import view_builds
@@ -164,7 +165,7 @@ def _settings_of(client, node):
 
 
 def _require_readable(wanted, manifest):
-    # type: (Settings, Dict[str, Any]) -> None
+    # type: (Settings, Manifest) -> None
     admins = shared_settings.admins_with_new_hash(wanted)
     if admins and not READS_BOTH.applies_to(api_version(manifest)):
         problem = "CouchDB {0} cannot read the peers' password hashes of {1}"

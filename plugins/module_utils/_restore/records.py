@@ -12,6 +12,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .._backup.records import MachineComparison, Manifest
 from .._typing import Any, Dict, List, Optional, TypedDict  # noqa: F401
 
 # What the server's files say
@@ -76,7 +77,7 @@ Backup = TypedDict(
         "name": str,
         "directory": str,
         "path": str,
-        "manifest": "Dict[str, Any]",  # see _backup/manifest.py
+        "manifest": Manifest,
         "backups": "List[str]",  # the host's finished ones, oldest first
         "incomplete": "List[str]",
         "damaged": "Dict[str, List[str]]",  # why any of them is not whole
@@ -178,7 +179,7 @@ _Node = TypedDict(
         "changed": bool,
         "finished": bool,
         "current": Installation,
-        "machine": "Dict[str, Any]",  # see _backup/machine.py
+        "machine": MachineComparison,
         "unfinished": Unfinished,
         "restored": bool,
         "earlier": Earlier,

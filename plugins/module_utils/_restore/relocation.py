@@ -11,25 +11,25 @@ __metaclass__ = type
 import os
 
 from .._backup import machine
+from .._backup.records import Manifest  # noqa: F401
 from .._errors import FleetError
 from .._host.undo_points import UNDO, Points
 from .._http import addresses, relay
 from .._http.ready import Probe
 from .._product_names import LABELS, product_of
 from .._swap.request import Node  # noqa: F401
-from .._typing import Any, Dict  # noqa: F401
+from .._typing import Any, Dict, Final  # noqa: F401
 
-GIVEN_PACKAGE = "given_package"
-"""In an adapted manifest: the path of the package that takes the place of the backup's."""
-MACHINE = "on_machine"
-"""There too: the result of machine.compare() before the restore."""
+GIVEN_PACKAGE = "given_package"  # type: Final
+MACHINE = "on_machine"  # type: Final
 
 
 def adapted(manifest, options):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (Manifest, Dict[str, Any]) -> Manifest
     """Return the manifest as this machine needs it. Its checksum still identifies the backup."""
     server = dict(manifest["server"])
-    manifest = dict(manifest, server=server)
+    manifest = manifest.copy()
+    manifest["server"] = server
     manifest[MACHINE] = machine.compare(manifest, options["host"])
     if options.get("members"):
         server["members"] = options["members"]
@@ -42,7 +42,7 @@ def adapted(manifest, options):
 
 
 def require_vacant(manifest, host):
-    # type: (Dict[str, Any], Any) -> None
+    # type: (Manifest, Any) -> None
     """Refuse another host's backup while a server runs here, unless a restore of that host's backups has put it here."""
     if UNDO in manifest or manifest[MACHINE]["has_names"]:
         return
@@ -64,7 +64,7 @@ def require_vacant(manifest, host):
 
 
 def _runs_copy(manifest, state_dir):
-    # type: (Dict[str, Any], str) -> bool
+    # type: (Manifest, str) -> bool
     points = Points(state_dir, product_of(manifest["product"])).points
     restored = [point["manifest"] for point in points if not point["is_undone"]]
     return bool(restored) and all(restored[-1][key] == manifest[key] for key in ("host", "hostname"))
@@ -77,14 +77,14 @@ def is_elsewhere(host):
 
 
 def is_other_machine(manifest):
-    # type: (Dict[str, Any]) -> bool
+    # type: (Manifest) -> bool
     """Return whether it is known that another machine has written the backup of an adapted manifest."""
     compared = manifest.get(MACHINE, {})
     return compared.get("is_original") is False or not compared.get("has_names", True)
 
 
 def has_lost_address(manifest, host):
-    # type: (Dict[str, Any], str) -> bool
+    # type: (Manifest, str) -> bool
     """Return whether the backup's server can no longer listen on a name or an address."""
     if manifest["server"].get("container"):  # its own network has addresses that the host lacks
         return host in manifest.get(MACHINE, {}).get("lost_addresses", ())
@@ -92,7 +92,7 @@ def has_lost_address(manifest, host):
 
 
 def responded_elsewhere(manifest):
-    # type: (Dict[str, Any]) -> bool
+    # type: (Manifest) -> bool
     """Return whether the address at which the backup's server responded is not on this machine."""
     ready = manifest["server"]["ready"]
     return "url" in ready and has_lost_address(manifest, Probe(**ready).host)
@@ -109,7 +109,7 @@ class _OwnProbe(Probe):
 
 
 def with_own_probes(node, manifest):
-    # type: (Node, Dict[str, Any]) -> Node
+    # type: (Node, Manifest) -> Node
     """Return the access to the node, with probes that cannot take the original for the restored server."""
     if not responded_elsewhere(manifest):
         return node

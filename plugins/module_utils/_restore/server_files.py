@@ -19,6 +19,7 @@ import os
 from ansible.module_utils.common.text.converters import to_bytes
 
 from .._backup.manifest import FILES, PACKAGE
+from .._backup.records import Manifest  # noqa: F401
 from .._container.backup import DESCRIPTION
 from .._host import files, links, procfs, unit_files
 from .._host.paths import os_path
@@ -35,7 +36,7 @@ class ServerFiles(object):
     """The node's own files. service_files: the paths that define the service."""
 
     def __init__(self, manifest, service_files):
-        # type: (Dict[str, Any], List[str]) -> None
+        # type: (Manifest, List[str]) -> None
         self.manifest = manifest
         self.data = {part: os_path(path) for part, path in manifest["data"].items()}
         self.is_container = bool(manifest["server"].get("container"))
@@ -112,7 +113,7 @@ class BackupFiles(ServerFiles):
     """The files in the backup at a path."""
 
     def __init__(self, manifest, backup):
-        # type: (Dict[str, Any], str) -> None
+        # type: (Manifest, str) -> None
         self._root = os.path.join(backup, FILES)
         self._links = {os_path(link): os_path(target) for link, target in manifest["links"].items()}
         paths = [os_path(path) for path in manifest["configuration"] + manifest["supporting"]]

@@ -2,16 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Chooses the restore to undo, and describes the server before it as if that were a backup. Read-only.
-
-The manifest has the former version, and the field undo:
-
-    time        of the stop for the restore, which identifies its point (_host/undo_points.py)
-    backups     the names of the backups that have replaced the server then
-    served      whether the server responded before
-    is_shared   whether an unfinished restore preceded it
-    furthest    the backup name that counts all restores since, if there are several names for the point
-"""
+"""Chooses the restore to undo, and describes the server before it as if that were a backup. Read-only."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -20,6 +11,7 @@ __metaclass__ = type
 import os
 import re
 
+from .._backup.records import Manifest  # noqa: F401
 from .._errors import FleetError, name_list
 from .._host import latest, run_state, undo_points
 from .._host.paths import os_path, path_text
@@ -131,7 +123,7 @@ def _alternatives(points, name):
 
 
 def _manifest(name, point, points):
-    # type: (str, Dict[str, Any], Points) -> Dict[str, Any]
+    # type: (str, Dict[str, Any], Points) -> Manifest
     restored = point["manifest"]
     former = point["former"]
     version = former["served_version"] if former["serves"] else ""
@@ -140,15 +132,14 @@ def _manifest(name, point, points):
     ending = _ENDING.findall(restored["package"][0])[0]
     kept = [path_text(path) for path in point["kept"]]
     names = [other_name for other_name, other in points.named() if other is point]
-    undo = {
-        "time": point["stopped_at"],
-        "backups": sorted(set(point["backups"].values()) | {restored["name"]}),
-        "served": former["serves"],
-        "is_shared": point["is_shared"],
-        "furthest": names[-1],
-    }
     return {
-        UNDO: undo,
+        UNDO: {
+            "time": point["stopped_at"],
+            "backups": sorted(set(point["backups"].values()) | {restored["name"]}),
+            "served": former["serves"],
+            "is_shared": point["is_shared"],
+            "furthest": names[-1],
+        },
         "format": restored["format"],
         "name": name,
         "product": restored["product"],

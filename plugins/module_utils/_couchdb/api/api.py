@@ -17,7 +17,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 from ..._errors import FleetError
 from ..._http import connection, session
 from ..._stdlib import quote
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
+from ..._typing import Any, Callable, Dict, Iterator, List, Mapping, Optional, Tuple  # noqa: F401
 from .request_kinds import BUILDS, kind_of
 from .transport import LONGEST_ERROR, RETRY_PAUSE, SERVER, Response, Transport, http_error  # noqa: F401
 
@@ -30,7 +30,7 @@ CHUNK = 1 << 16
 
 
 def api_version(welcome):
-    # type: (Dict[str, Any]) -> Tuple[int, ...]
+    # type: (Mapping[str, Any]) -> Tuple[int, ...]
     """Return the CouchDB API version of a welcome response, such as (3, 4, 3), or () if it states none."""
     numbers = re.match(r"\d+(?:\.\d+)*", to_native(welcome.get("version") or ""))
     if not numbers:

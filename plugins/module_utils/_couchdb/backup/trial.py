@@ -20,6 +20,7 @@ import signal
 from ..._backup import damage, location, manifest
 from ..._backup.extract import extract
 from ..._backup.job import is_full
+from ..._backup.records import Manifest  # noqa: F401
 from ..._errors import FleetError, name_list
 from ..._host import job, procfs
 from ..._host.files import remove_entry
@@ -53,7 +54,7 @@ class _DoesNotStart(Exception):
 
 
 def prove(backup, written, state_dir, meter):
-    # type: (str, Dict[str, Any], str, Any) -> Dict[str, Any]
+    # type: (str, Manifest, str, Any) -> Dict[str, Any]
     """Return the proof for a backup and its manifest. It has a finding in "damage" if the backup does not serve."""
     directory = os.path.join(state_dir, DIRECTORY)
     remove_entry(directory)
@@ -69,7 +70,7 @@ def prove(backup, written, state_dir, meter):
 
 
 def judge(shards, written):
-    # type: (Dict[str, List[str]], Dict[str, Any]) -> Dict[str, Any]
+    # type: (Dict[str, List[str]], Manifest) -> Dict[str, Any]
     """Return the proof. shards: their names, by outcome."""
     server = "CouchDB " + written["version"]
     if shards["unreadable"]:
@@ -92,10 +93,10 @@ def _failed(problem, remedy):
 
 class _Trial(object):
     def __init__(self, backup, written, directory, meter):
-        # type: (str, Dict[str, Any], str, Any) -> None
+        # type: (str, Manifest, str, Any) -> None
         self._backup = backup
         self._database_dir = written["data"]["database"]
-        self._node = written["server"].get("node")
+        self._node = written["server"].get("node")  # type: Any
         self._home = os.path.join(directory, "server")
         self._log = os.path.join(directory, "log")
         self._meter = meter

@@ -14,6 +14,7 @@ __metaclass__ = type
 
 import contextlib
 
+from ..._backup.records import Manifest  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import os_path
 from ..._http.client import basic_auth
@@ -39,7 +40,7 @@ class Product(object):
     """What messages call a login with a name and a password."""
 
     def __init__(self, manifest, node, state_dir):
-        # type: (Dict[str, Any], Node, str) -> None
+        # type: (Manifest, Node, str) -> None
         self.manifest = manifest
         self.node = node
         self.state_dir = state_dir

@@ -14,6 +14,7 @@ import ipaddress
 import shlex
 from collections.abc import Sequence
 
+from ....module_utils._backup.records import MachineComparison
 from ....module_utils._errors import FleetError
 from ....module_utils._http.addresses import resolve
 from ....module_utils._restore.records import Found
@@ -83,7 +84,7 @@ def _lines_for_unknown(node: Restore, peers: Sequence[Facts]) -> list[str]:
     return lines
 
 
-def _is_unmoved(machine: Facts | None) -> bool:
+def _is_unmoved(machine: MachineComparison | None) -> bool:
     return not machine or (bool(machine["is_original"]) and not machine["lost_addresses"])
 
 
