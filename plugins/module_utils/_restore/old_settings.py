@@ -46,7 +46,7 @@ CHANGE_ADDRESSES = "change each address to one of this machine"
 
 def survey(backup, manifest):
     # type: (str, Manifest) -> List[OldSetting]
-    """Return the place of each such setting in a backup, and whether the server cannot start with it (is_fatal).
+    """Return the place of each such setting in a backup, and the change without which the server cannot start, or "".
 
     Raises FleetError for one that could not be changed before the start.
     """
@@ -74,7 +74,7 @@ def require_startable(work):
         return
     fatal = []  # type: List[OldSetting]
     for path in _files(work.record.workspace, manifest):
-        fatal += [setting for setting in _of_file(path, path, manifest) if setting["is_fatal"]]
+        fatal += [setting for setting in _of_file(path, path, manifest) if setting["change"]]
     if fatal:
         places = [setting["place"] for setting in fatal]
         problem = "The server was not started, because these settings only work on the old machine: "
@@ -131,7 +131,7 @@ def _of_file(path, copy, manifest):
         any(name.lower() in hosts for name in _old_names(manifest))
         and manifest[MACHINE]["hostname"].lower() not in hosts
     ):
-        yield _setting("the certificate " + path_text(path))
+        yield {"place": "the certificate " + path_text(path), "change": ""}
     if not SETTINGS_FILE.search(path):
         return
     for number, line in _active_lines(text):
@@ -140,16 +140,11 @@ def _of_file(path, copy, manifest):
         erlang_name = ERLANG_NAME.match(line)
         if erlang_name:  # the shard map has that name, so it must stay
             if _changes_erlang_name(erlang_name.group(1), manifest):
-                yield _setting(place, "write the whole Erlang name, " + manifest["server"]["node"])
+                yield {"place": place, "change": "write the whole Erlang name, " + manifest["server"]["node"]}
         elif any(_cannot_listen(host, manifest) for host in _listening_hosts(line)):
-            yield _setting(place, CHANGE_ADDRESSES)
+            yield {"place": place, "change": CHANGE_ADDRESSES}
         elif _mentions(line, manifest):
-            yield _setting(place)
-
-
-def _setting(place, change=""):
-    # type: (str, str) -> OldSetting
-    return {"place": place, "is_fatal": bool(change), "change": change}
+            yield {"place": place, "change": ""}
 
 
 def _active_lines(text):
@@ -195,7 +190,7 @@ def _of_container(description, manifest):
     # type: (Dict[str, Any], Manifest) -> Iterator[OldSetting]
     for name, value in sorted(variables(description["container"]).items()):
         if name != "NODENAME" and _mentions(value, manifest):
-            yield _setting("the container's variable " + name)
+            yield {"place": "the container's variable " + name, "change": ""}
 
 
 def _require_publishable(description):

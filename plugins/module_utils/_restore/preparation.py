@@ -237,8 +237,6 @@ def shortage_of(needs):
 def _bytes(work, listed_in):
     # type: (Work, str) -> int
     """Return the size of what is copied."""
-    if REBUILD not in work.manifest:
-        return int(work.manifest["bytes"])
     return sum(entry.get("size", 0) for entry in _needed_entries(work, listed_in))
 
 

@@ -157,7 +157,7 @@ Earlier = TypedDict(
     "Earlier", {"name": str, "time": float, "is_same": bool, "condition": str, "decision": str}, total=False
 )
 """A finished restore that the run would repeat or replace. See serving.py."""
-OldSetting = TypedDict("OldSetting", {"place": str, "is_fatal": bool, "change": str})
+OldSetting = TypedDict("OldSetting", {"place": str, "change": str})
 ExpiredCertificate = TypedDict("ExpiredCertificate", {"path": str, "time": float})
 Files = TypedDict(
     "Files",

@@ -143,7 +143,9 @@ class CouchDB(Product):
                 logins.add(found, ini.label((section, key)), logins.digest(value))
         required = {configured.get((section, key), "false") for section in LOGIN_SECTIONS for key in LOGIN_KEYS}
         if required - {"true", "false"}:
-            raise FleetError("require_valid_user is neither true nor false, without quotes or a comment after #")
+            raise FleetError(
+                "require_valid_user is neither true nor false, in lower case and without quotes or a comment after #"
+            )
         return {
             "product": "couchdb",
             "policies": [],

@@ -181,23 +181,19 @@ def _resync(node: Restore, keep: str, restored_at: float) -> None:
         # A job that was created after the backup has left a trace only on the replaced server.
         node.next_steps += text.for_peers(known, command, is_certain=bool(node.replications) and not known["unchecked"])
     if keep == RESTORED and known["databases"]:
+        again = {"fleet_backup_name": node.found["name"], "fleet_restore_keep": keep}  # it replaces nothing
         if node.is_undo and UNLISTED in node.accept:
             node.next_steps += [text.NOT_IN_UNDO]
         elif not sequences:
             left.append(text.NOT_IN_UNDO if node.is_undo else text.no_sequences(node.found["path"]))
         elif deleted["complete"] or result["is_repeat"]:
-            node.next_steps += [_repetition(node, text.REPEAT_IF_MISSING)]
+            node.next_steps += [node.next_command(text.REPEAT_IF_MISSING, **again)]
         else:
-            node.next_steps += [text.UNLISTED, _repetition(node, text.REPEAT)]
+            node.next_steps += [text.UNLISTED, node.next_command(text.REPEAT, **again)]
             if UNLISTED not in node.accept:
                 left.append(text.AWAITS_DELETIONS)
     node.host.write_json(path, {"restored_at": restored_at, "has_ended": True, "left": left})
     _require_complete(node, left)
-
-
-def _repetition(node: Restore, purpose: str) -> str:
-    """Return a step with the command that applies fleet_restore_keep again, and replaces nothing."""
-    return node.next_command(purpose, fleet_backup_name=node.found["name"], fleet_restore_keep=node.keep)
 
 
 def _addresses(node: Restore) -> list[Facts]:

@@ -23,7 +23,7 @@ def has_other_names(node: Restore) -> bool:
 
 def _settings(node: Restore, is_fatal: bool) -> list[OldSetting]:
     settings = node.found.get("files", {}).get("old_settings", ())
-    return [setting for setting in settings if setting["is_fatal"] == is_fatal]
+    return [setting for setting in settings if bool(setting["change"]) == is_fatal]
 
 
 def _places(settings: list[OldSetting]) -> str:

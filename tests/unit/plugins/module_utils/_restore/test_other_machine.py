@@ -205,7 +205,7 @@ def settings_in(tmpdir, monkeypatch, name, text, **server):
         "server": dict(server, node="couchdb@old.example.com", package={"name": "couchdb"}, ready={}),
     }
     found = old_settings.survey(str(tmpdir), relocation.adapted(manifest, {"host": "new1"}))
-    return [(setting["place"].replace(path + " ", ""), setting["is_fatal"]) for setting in found]
+    return [(setting["place"].replace(path + " ", ""), bool(setting["change"])) for setting in found]
 
 
 @pytest.mark.parametrize(

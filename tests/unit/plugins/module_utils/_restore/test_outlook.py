@@ -211,6 +211,28 @@ def test_a_file_is_read_however_it_was_saved(tmpdir, saved):
 
 
 @pytest.mark.parametrize(
+    "saved",
+    [
+        lambda text: text.replace("\n", "\r\n"),
+        lambda text: text.replace("\n", " \t\n\n"),
+        lambda text: text.replace(" = ", "="),
+        lambda text: text.replace("\n", "\n; a comment\n"),
+        lambda text: text.replace("true", "true ; for now"),
+        lambda text: text.rstrip(),
+    ],
+    ids=["crlf", "blanks", "tight", "comment lines", "comment", "no last newline"],
+)
+def test_an_ini_file_is_read_however_it_was_saved(tmpdir, saved):
+    def state_of(name, text):
+        return read("couchdb", backup_of(tmpdir / name, {"/etc/c/local.ini": text}, etc_dir="/etc/c"))
+
+    clean = "[admins]\nadmin = {0}\n[chttpd]\nrequire_valid_user = true\n".format(SHA1)
+    found = state_of("saved", saved(clean))
+    assert found == state_of("clean", clean)
+    assert found["requires_login"] and len(found["logins"]) == 1
+
+
+@pytest.mark.parametrize(
     "text",
     [
         "[ HTTP ]\n\t'Auth-Enabled'\t=\ttrue#now",

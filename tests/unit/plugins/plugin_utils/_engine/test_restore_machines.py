@@ -98,7 +98,7 @@ def test_a_containers_name_need_not_resolve_on_its_host(moved, addresses, outcom
 
 
 def test_the_blocker_names_the_old_machine_and_its_settings(moved):
-    settings = [{"place": "one", "is_fatal": False}, {"place": "two", "is_fatal": True, "change": "change it"}]
+    settings = [{"place": "one", "change": ""}, {"place": "two", "change": "change it"}]
     moved.more = {"files": {"old_settings": settings}, "own_backup": "r9"}
     assert moved.run(fleet_accept=[]) == ["restore-replaces"] * 3
     found = moved.kinds()
