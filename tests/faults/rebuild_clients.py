@@ -189,7 +189,8 @@ class Clients:
 
     def _create(self) -> None:
         for number in itertools.count():
-            if self._stop.wait(4):
+            # Each database prolongs every sync. At a steady rate, a slow machine would never end the rebuild.
+            if self._stop.wait(4 + 2 * number):
                 return
             try:
                 self.balancer.put(f"new{number}")
