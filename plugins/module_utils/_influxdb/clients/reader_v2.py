@@ -111,10 +111,12 @@ class V2Reader(Reader):
             raise FleetError("/metrics does not respond: {0}".format(error))
         if response.status == 403:
             raise FleetError("/metrics is off (metrics-disabled)", reason=NOT_RECORDED)
+        if response.status >= 500:
+            raise FleetError("/metrics responds with HTTP {0}".format(response.status))
         lines = [line.decode("utf-8", "replace") for line in io.BytesIO(body) if line.startswith(NEEDED)]
         # The collection's own requests are counted, so there is always a sample.
         if not any(line.startswith("http_api_requests_total{") and SAMPLE.match(line) for line in lines):
-            raise FleetError("/metrics has no request counters")
+            raise FleetError("/metrics has no request counters", reason=NOT_RECORDED)
         return lines
 
 

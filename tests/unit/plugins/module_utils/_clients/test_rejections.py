@@ -6,6 +6,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import os
+
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.failures import Totals, are_steady
@@ -13,7 +15,10 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.rejection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import NOT_RECORDED
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import USER_AGENT
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.clients.reader_v2 import rejected_tokens
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.clients.reader_v2 import (
+    V2Reader,
+    rejected_tokens,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.clients.wrong_logins import WrongLogins
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import client_watch
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._clients.test_comparison import (
@@ -243,6 +248,28 @@ def test_a_failed_check_is_told_from_a_server_that_records_nothing(reason, has_f
         "gap": "no evidence",
         "has_failed": has_failed,
     }
+
+
+class WithoutCounters(object):
+    """The probe, the connection and the response of a server whose /metrics is empty."""
+
+    def __init__(self, status):
+        self.status = status
+
+    def connection(self, *_arguments, **_options):
+        return self
+
+    request = getresponse = close = connection
+
+    def read(self, _limit):
+        return b""
+
+
+@pytest.mark.parametrize(("status", "reason"), [(200, NOT_RECORDED), (403, NOT_RECORDED), (503, None)])
+def test_influxdb_2_without_counters_records_nothing_unless_it_fails(status, reason):
+    with pytest.raises(FleetError) as caught:
+        V2Reader({"pid": os.getpid(), "started": 0}, WithoutCounters(status), 1).counters()
+    assert caught.value.facts.get("reason") == reason
 
 
 @pytest.mark.parametrize("is_named", [True, False])
