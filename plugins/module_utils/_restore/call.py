@@ -152,6 +152,8 @@ class Call(object):
             self._swap_lock.release()
         found = _describe(work, serving.finished_restore(work.backup, record, host, work.is_drill, accept=[]))
         found["changed"] = before != (record.fields, record.is_unfinished())
+        if record.is_finished():  # this spares the controller a call
+            found["review"] = outlook.review(work, check_mode=False)
         return found
 
     def _require_ready(self, work):

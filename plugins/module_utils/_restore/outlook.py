@@ -155,7 +155,7 @@ def review(work, check_mode):
     result = {"hold": _attempt(lambda: drill.inspect(work)), "retention": []}  # type: Outlook
     if not record.is_about(work.backup):
         return result
-    if work.options["keep_expired"] and product.has_retention and not record.fields.get("keeps_expired"):
+    if work.options.get("keep_expired") and product.has_retention and not record.fields.get("keeps_expired"):
         due = _due(work, keeps_expired=True)
         result["changed"] = bool(due)
         if not check_mode:

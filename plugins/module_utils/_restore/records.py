@@ -186,6 +186,7 @@ _Node = TypedDict(
         "undo": "List[Dict[str, Any]]",  # see _host/undo_points.py
         "undo_obstacle": str,
         "files": Files,
+        "review": "Outlook",  # that of the state reviewed, from the call that has finished the work
         "aside": "List[str]",
         "notes": "List[str]",
         "downtime": "Optional[float]",

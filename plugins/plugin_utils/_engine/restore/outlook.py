@@ -138,7 +138,7 @@ def follow_up(node: Restore) -> Iterator[str]:
     """Keep expired data if that is asked for only now, and verify a drill."""
     if utility.is_dry_run(node):
         return
-    review = _query(node, "reviewed")
+    review = node.result.get("review") or _query(node, "reviewed")
     if "problem" in review and node.keep:
         remedy = (
             "give the inventory the credentials of the backup's time, and run again before the first retention check"

@@ -419,8 +419,8 @@ def test_the_longer_duration_stays_unasked(server, lengthened, follows_another):
     if follows_another:
         server.back_up("other", product="influxdb")
         server.restore("replaced", name="other")
-    server.restore(name="influx")
-    assert lengthened == [60]
+    [reported] = server.restore(name="influx")["review"]["retention"]
+    assert lengthened == [60] == [reported["duration"] / DAY]
 
 
 def test_only_a_decision_starts_the_server_with_the_shorter_duration(server, lengthened, monkeypatch):

@@ -39,6 +39,13 @@ def stopping(node):
     return [found["id"] for found in outlook.expected(node) if found["severity"] != "warning"]
 
 
+def test_a_restore_that_has_just_finished_needs_no_further_call():
+    node = node_with(lambda _options: pytest.fail("a further call"))
+    node.result = {"review": {"hold": {}, "retention": [{"policy": POLICY, "usual": DAY, "duration": DAY}]}}
+    [step] = outlook.follow_up(node)
+    assert "keeps its points for 1 d" in step
+
+
 def test_a_plain_server_gets_no_sentence():
     assert [*outlook.expected(node_with({})), *outlook.follow_up(node_with({}))] == []
 
