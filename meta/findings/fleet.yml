@@ -49,6 +49,10 @@ certificate-expired:
   severity: blocker
   meaning: The restored server would use a certificate that has expired.
   action: Put a valid certificate and its key in place first, or accept the finding.
+certificate-unchecked:
+  severity: blocker
+  meaning: The restored server has a certificate whose expiry cannot be read, usually because the node lacks `openssl`.
+  action: Install `openssl`. If you accept the finding, an expired certificate stays in place.
 change-bypassed:
   severity: warning
   meaning: A newer version than the last run left was installed from outside.
@@ -59,6 +63,10 @@ change-undone:
   action: >-
     Roll back; or correct whatever manages the host, and install the newer version again. If the rollback restores earlier data or metadata, as
     to InfluxDB 0.11, install the newer version first.
+cleanup-unchecked:
+  severity: blocker
+  meaning: A [cleanup](../cleanup.md) could not check whether the upgraded server rejects clients, for example because the inventory's credentials are wrong.
+  action: Remove the cause. If you accept the finding, the rollback is removed without that check.
 clients-behavior:
   severity: [warning, blocker]
   meaning: Clients send requests that the other version also takes, but treats differently.
@@ -198,7 +206,9 @@ data-stranded:
   action: Stop the service, and install that version again. For CouchDB, accept the finding only if you have restored the older data yourself.
 deletions-unlisted:
   severity: blocker
-  meaning: With `fleet_restore_keep=restored`, the CouchDB server that is replaced cannot list its deletions, so they can arrive from its peers again.
+  meaning: >-
+    With `fleet_restore_keep=restored`, the CouchDB server that is replaced cannot list its deletions, so they can arrive from its peers again.
+    An undo can never rule that out.
   action: Start the server, and check the login. If you accept the finding, do the steps that the result lists.
 detect-failed:
   severity: error
@@ -244,6 +254,12 @@ hook-failed:
   severity: error
   meaning: The [preflight hook](../hooks.md#your-own-preflight-checks) failed, did not finish, or set an invalid finding.
   action: Fix the hook, or run with `-e fleet_hook_preflight=`.
+hook-unchecked:
+  severity: blocker
+  meaning: >-
+    With `fleet_plan_only` or `fleet_plan`, a hook includes a file or a role that is missing, unreadable or named by a variable.
+    The saved plan would not notice an edit of it.
+  action: Name it without a variable, and make it readable. Or review it by other means, and accept the finding in both runs.
 host-managed:
   severity: info
   meaning: Configuration management, automatic updates, a pin or a watchdog can change the package, its settings or its service.

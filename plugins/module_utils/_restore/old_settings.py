@@ -17,6 +17,7 @@ import re
 import socket
 
 from .._backup import manifest as manifests
+from .._backup.records import Manifest  # noqa: F401
 from .._errors import FleetError, name_list
 from .._host.paths import os_path, path_text
 from .._host.procfs import read_text
@@ -44,8 +45,8 @@ CHANGE_ADDRESSES = "change each address to one of this machine"
 
 
 def survey(backup, manifest):
-    # type: (str, Dict[str, Any]) -> List[OldSetting]
-    """Return the place of each such setting in a backup, and whether the server cannot start with it (is_fatal).
+    # type: (str, Manifest) -> List[OldSetting]
+    """Return the place of each such setting in a backup, and the change without which the server cannot start, or "".
 
     Raises FleetError for one that could not be changed before the start.
     """
@@ -73,7 +74,7 @@ def require_startable(work):
         return
     fatal = []  # type: List[OldSetting]
     for path in _files(work.record.workspace, manifest):
-        fatal += [setting for setting in _of_file(path, path, manifest) if setting["is_fatal"]]
+        fatal += [setting for setting in _of_file(path, path, manifest) if setting["change"]]
     if fatal:
         places = [setting["place"] for setting in fatal]
         problem = "The server was not started, because these settings only work on the old machine: "
@@ -87,12 +88,12 @@ def remedy_for(fatal):
 
 
 def _has_moved(manifest):
-    # type: (Dict[str, Any]) -> bool
+    # type: (Manifest) -> bool
     return manifest.get(MACHINE, {}).get("is_original") is False or responded_elsewhere(manifest)
 
 
 def _files(listed_in, manifest):
-    # type: (str, Dict[str, Any]) -> Iterator[str]
+    # type: (str, Manifest) -> Iterator[str]
     """Yield the small files of the configuration. listed_in: the backup, or a copy of it without the data."""
     tops = [os_path(path) for path in manifest["configuration"] + manifest["supporting"]]
     data = [os_path(path) for path in manifest["data"].values()]
@@ -104,7 +105,7 @@ def _files(listed_in, manifest):
 
 
 def _old_names(manifest):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (Manifest) -> List[str]
     """Return the old machine's names and addresses, without those that this one has too."""
     machine = manifest[MACHINE]
     names = {manifest["hostname"], manifest["hostname"].partition(".")[0], manifest["host"]}
@@ -115,7 +116,7 @@ def _old_names(manifest):
 
 
 def _mentions(text, manifest):
-    # type: (str, Dict[str, Any]) -> bool
+    # type: (str, Manifest) -> bool
     for name in _old_names(manifest):
         if re.search(r"(?<![\w.-]){0}(?![\w-])".format(re.escape(name)), text, re.IGNORECASE):
             return True
@@ -123,14 +124,14 @@ def _mentions(text, manifest):
 
 
 def _of_file(path, copy, manifest):
-    # type: (str, str, Dict[str, Any]) -> Iterator[OldSetting]
+    # type: (str, str, Manifest) -> Iterator[OldSetting]
     text = read_text(copy)
     hosts = hosts_of(copy) if CERTIFICATE.search(text) else set()
     if (
         any(name.lower() in hosts for name in _old_names(manifest))
         and manifest[MACHINE]["hostname"].lower() not in hosts
     ):
-        yield _setting("the certificate " + path_text(path))
+        yield {"place": "the certificate " + path_text(path), "change": ""}
     if not SETTINGS_FILE.search(path):
         return
     for number, line in _active_lines(text):
@@ -139,16 +140,11 @@ def _of_file(path, copy, manifest):
         erlang_name = ERLANG_NAME.match(line)
         if erlang_name:  # the shard map has that name, so it must stay
             if _changes_erlang_name(erlang_name.group(1), manifest):
-                yield _setting(place, "write the whole Erlang name, " + manifest["server"]["node"])
+                yield {"place": place, "change": "write the whole Erlang name, " + manifest["server"]["node"]}
         elif any(_cannot_listen(host, manifest) for host in _listening_hosts(line)):
-            yield _setting(place, CHANGE_ADDRESSES)
+            yield {"place": place, "change": CHANGE_ADDRESSES}
         elif _mentions(line, manifest):
-            yield _setting(place)
-
-
-def _setting(place, change=""):
-    # type: (str, str) -> OldSetting
-    return {"place": place, "is_fatal": bool(change), "change": change}
+            yield {"place": place, "change": ""}
 
 
 def _active_lines(text):
@@ -177,12 +173,12 @@ def _listening_hosts(line):
 
 
 def _cannot_listen(host, manifest):
-    # type: (str, Dict[str, Any]) -> bool
+    # type: (str, Manifest) -> bool
     return host not in ANY_ADDRESS and has_lost_address(manifest, host)
 
 
 def _changes_erlang_name(configured, manifest):
-    # type: (str, Dict[str, Any]) -> bool
+    # type: (str, Manifest) -> bool
     """Return whether Erlang would complete a name with another host name than it had."""
     if "@" in configured or manifest["server"].get("container"):
         return False
@@ -191,10 +187,10 @@ def _changes_erlang_name(configured, manifest):
 
 
 def _of_container(description, manifest):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Iterator[OldSetting]
+    # type: (Dict[str, Any], Manifest) -> Iterator[OldSetting]
     for name, value in sorted(variables(description["container"]).items()):
         if name != "NODENAME" and _mentions(value, manifest):
-            yield _setting("the container's variable " + name)
+            yield {"place": "the container's variable " + name, "change": ""}
 
 
 def _require_publishable(description):

@@ -18,6 +18,7 @@ __metaclass__ = type
 import os
 
 from .._backup.job import bounded
+from .._backup.records import Manifest  # noqa: F401
 from .._couchdb.api.api import api_version, url_path
 from .._couchdb.api.client import connect_locally
 from .._couchdb.backup import view_builds
@@ -85,13 +86,6 @@ def try_cookie(work):
     backup = BackupFiles(work.manifest, os_path(work.backup["path"]))
     peers = work.options["peers"]
     return bounded(lambda: couchdb_files.try_cookie(backup, peers), work.backup["directory"], preparation.CHECK_SECONDS)
-
-
-def require_credentials(work):
-    # type: (Work) -> None
-    login = work.options.get("credentials") or {}
-    if not login.get("username") or not login.get("password"):
-        raise FleetError("A rebuild needs an administrator", remedy="set credentials", reason="credentials")
 
 
 def provide_copies(work):
@@ -171,7 +165,7 @@ def _settings_of(client, node):
 
 
 def _require_readable(wanted, manifest):
-    # type: (Settings, Dict[str, Any]) -> None
+    # type: (Settings, Manifest) -> None
     admins = shared_settings.admins_with_new_hash(wanted)
     if admins and not READS_BOTH.applies_to(api_version(manifest)):
         problem = "CouchDB {0} cannot read the peers' password hashes of {1}"
@@ -242,7 +236,7 @@ PROCEDURE = Procedure(
     wording=Wording("rebuild", replaced="former", placed="rebuilt", other_choice="choose another backup"),
     check=check,
     predict=try_cookie,
-    preparation=[require_credentials, provide_copies],
+    preparation=[provide_copies],
     beginning=[steps.describe_server, steps.announce_stop, steps.choose_destinations],
     change=[
         Stage(states.STOPPED, [steps.stop_service]),

@@ -12,6 +12,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .._backup.records import MachineComparison, Manifest
 from .._typing import Any, Dict, List, Optional, TypedDict  # noqa: F401
 
 # What the server's files say
@@ -76,7 +77,7 @@ Backup = TypedDict(
         "name": str,
         "directory": str,
         "path": str,
-        "manifest": "Dict[str, Any]",  # see _backup/manifest.py
+        "manifest": Manifest,
         "backups": "List[str]",  # the host's finished ones, oldest first
         "incomplete": "List[str]",
         "damaged": "Dict[str, List[str]]",  # why any of them is not whole
@@ -156,7 +157,7 @@ Earlier = TypedDict(
     "Earlier", {"name": str, "time": float, "is_same": bool, "condition": str, "decision": str}, total=False
 )
 """A finished restore that the run would repeat or replace. See serving.py."""
-OldSetting = TypedDict("OldSetting", {"place": str, "is_fatal": bool, "change": str})
+OldSetting = TypedDict("OldSetting", {"place": str, "change": str})
 ExpiredCertificate = TypedDict("ExpiredCertificate", {"path": str, "time": float})
 Files = TypedDict(
     "Files",
@@ -164,6 +165,7 @@ Files = TypedDict(
         "strays": "List[str]",
         "stray_count": int,
         "expired": "List[ExpiredCertificate]",
+        "unread_certificates": "List[str]",
         "missing": "List[Dict[str, str]]",
         "missing_groups": "List[Dict[str, str]]",
         "missing_users": "List[str]",
@@ -177,19 +179,18 @@ _Node = TypedDict(
         "changed": bool,
         "finished": bool,
         "current": Installation,
-        "machine": "Dict[str, Any]",  # see _backup/machine.py
+        "machine": MachineComparison,
         "unfinished": Unfinished,
         "restored": bool,
         "earlier": Earlier,
         "undo": "List[Dict[str, Any]]",  # see _host/undo_points.py
         "undo_obstacle": str,
         "files": Files,
+        "review": "Outlook",  # that of the state reviewed, from the call that has finished the work
         "aside": "List[str]",
         "notes": "List[str]",
         "downtime": "Optional[float]",
         "stopped_at": "Optional[float]",
-        "bytes": int,
-        "seconds": float,
     },
     total=False,
 )

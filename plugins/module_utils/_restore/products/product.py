@@ -14,12 +14,14 @@ __metaclass__ = type
 
 import contextlib
 
+from ..._backup.records import Manifest  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import os_path
+from ..._http.client import basic_auth
 from ..._swap.hooks import Hooks
 from ..._swap.request import Node  # noqa: F401
 from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
-from ..logins import OwnLogin
+from ..logins import OwnLogin, label
 from ..record import Record  # noqa: F401
 from ..records import Forecast, Identity, ServerState  # noqa: F401
 from ..server_files import ServerFiles  # noqa: F401
@@ -34,10 +36,11 @@ class Product(object):
     records = ()  # type: Tuple[str, ...]
     """The files in the state directory that only its upgrades write."""
     has_retention = False
-    can_rebuild = False
+    login_kind = "user"
+    """What messages call a login with a name and a password."""
 
     def __init__(self, manifest, node, state_dir):
-        # type: (Dict[str, Any], Node, str) -> None
+        # type: (Manifest, Node, str) -> None
         self.manifest = manifest
         self.node = node
         self.state_dir = state_dir
@@ -120,7 +123,10 @@ class Product(object):
     def own_login(self, credentials):
         # type: (Dict[str, Any]) -> OwnLogin
         """credentials: the option of node_restore."""
-        return OwnLogin(key="", password="", headers={})
+        if not credentials.get("username"):
+            return OwnLogin(key="", password="", headers={})
+        headers = basic_auth(credentials["username"], credentials.get("password"))
+        return OwnLogin(label(self.login_kind, credentials["username"]), credentials.get("password") or "", headers)
 
     def can_lengthen(self):
         # type: () -> bool

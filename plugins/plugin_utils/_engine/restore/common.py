@@ -57,11 +57,6 @@ def take_turn(node: Restore) -> None:
     node.turns = [node.members[0] if len(node.members) > 1 else ""]
 
 
-def would(node: Restore, subject: str) -> str:
-    """Return the outcome of a dry run."""
-    return f"{subject} would {'begin' if node.findings else 'be resumed'}"
-
-
 # The product's part
 
 
@@ -75,11 +70,6 @@ def about_product(node: Restore) -> list[Finding]:
 
 def ask_replaced_server(node: Restore) -> None:
     product_of_backup(node).ask_replaced_server()
-
-
-def verify_cluster(node: Restore) -> list[str]:
-    product_of_backup(node).require_connected()
-    return []
 
 
 def follow_up_product(node: Restore) -> Iterator[str]:

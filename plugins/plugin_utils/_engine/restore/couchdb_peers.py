@@ -11,14 +11,12 @@ from contextlib import suppress
 
 from ....module_utils._couchdb.peers.resync import RESTORED, mark_of
 from ....module_utils._errors import FleetError
-from ..._ansible.invocation import given_options
 from ..._products.cloudant_db import replications
 from ..._products.cloudant_db.steps import restored_members
 from ..._records import Facts, Finding, Result
 from ..._records.full_backup import Replications
 from ..._steps.modules import CLOUDANT_COPIES_INFO
 from ..._steps.scope import flag
-from ..playbook_command import PlaybookCommand
 from . import couchdb_wording as text
 from .scope import SEQUENCES, Restore
 
@@ -82,11 +80,14 @@ def expected(node: Restore) -> list[Finding]:
     known = replications.merged(_records(node))
     if not replications.may_have_any(known):  # without any record, follow_up() asks the restored server
         return []
+    if node.keep == RESTORED and node.is_undo:
+        return [node.finding(UNLISTED, "blocker", text.NOT_IN_UNDO, text.UNDO_CHOICES)]
     message = text.affected(known, node.keep, obstacle)
     if not node.keep:
         return [node.finding(SKIPPED, "blocker", message, text.choices(node.keep))]
     if node.keep == RESTORED and obstacle:
-        return [node.finding(UNLISTED, "blocker", message, text.choices(node.keep))]
+        remedy = "start the server, and give the inventory a login that it accepts"
+        return [node.finding(UNLISTED, "blocker", message, remedy)]
     return [node.finding("restore-replaces", "warning", message, text.choices(node.keep), kind="peers")]
 
 
@@ -180,27 +181,19 @@ def _resync(node: Restore, keep: str, restored_at: float) -> None:
         # A job that was created after the backup has left a trace only on the replaced server.
         node.next_steps += text.for_peers(known, command, is_certain=bool(node.replications) and not known["unchecked"])
     if keep == RESTORED and known["databases"]:
-        if not sequences:
+        again = {"fleet_backup_name": node.found["name"], "fleet_restore_keep": keep}  # it replaces nothing
+        if node.is_undo and UNLISTED in node.accept:
+            node.next_steps += [text.NOT_IN_UNDO]
+        elif not sequences:
             left.append(text.NOT_IN_UNDO if node.is_undo else text.no_sequences(node.found["path"]))
         elif deleted["complete"] or result["is_repeat"]:
-            node.next_steps += [_repetition(node, text.REPEAT_IF_MISSING)]
+            node.next_steps += [node.next_command(text.REPEAT_IF_MISSING, **again)]
         else:
-            node.next_steps += [text.UNLISTED, _repetition(node, text.REPEAT)]
+            node.next_steps += [text.UNLISTED, node.next_command(text.REPEAT, **again)]
             if UNLISTED not in node.accept:
                 left.append(text.AWAITS_DELETIONS)
     node.host.write_json(path, {"restored_at": restored_at, "has_ended": True, "left": left})
     _require_complete(node, left)
-
-
-def _repetition(node: Restore, purpose: str) -> str:
-    """Return a step with the command that applies fleet_restore_keep again, and replaces nothing."""
-    choice = {
-        "fleet_hosts": ",".join(node.members),
-        "fleet_product": node.backup_product,
-        "fleet_backup_name": node.found["name"],
-        "fleet_restore_keep": node.keep,
-    }
-    return PlaybookCommand(given_options(), node.variables).restore_step(purpose, choice)
 
 
 def _addresses(node: Restore) -> list[Facts]:

@@ -41,6 +41,9 @@ UNLISTED = (
 )
 AWAITS_DELETIONS = "Deletions may still arrive from the peers: do the next steps."
 NOT_IN_UNDO = "An undo overrules only the deletions that the running server has listed. Check for missing documents."
+UNDO_CHOICES = (
+    "use -e fleet_restore_keep=newer to let the peers' deletions apply, or add deletions-unlisted to fleet_accept"
+)
 PEER_LOGIN = {
     "host": '{{ lookup("env", "PEER_HOST", default=undef()) }}',
     "port": '{{ lookup("env", "PEER_PORT") or 5984 }}',
@@ -56,7 +59,7 @@ def affected(known: Replications, keep: str, obstacle: str) -> str:
     if known["jobs"]:
         jobs = [f"{job['name']} ({job['source']} to {job['target']})" for job in known["jobs"]]
         noun = "replication" if known["job_count"] == 1 else "replications"
-        sentences.append(f"This server runs the {noun} {_first(jobs, known['job_count'])}")
+        sentences.append(f"This server runs the {noun} {names(jobs, SHOWN, known['job_count'])}")
     if databases := databases_with(known, COUCHDB):
         sentences.append(
             f"Jobs that run on other servers, or have ended, have left checkpoints in {names(databases, SHOWN)}"
@@ -81,23 +84,11 @@ def affected(known: Replications, keep: str, obstacle: str) -> str:
     return ". ".join(sentences)
 
 
-def _first(listed: Sequence[str], count: int) -> str:
-    """Name the first few of count items."""
-    shown = list(listed[:SHOWN])
-    if count > len(shown):
-        shown.append(f"{count - len(shown)} more")
-    return names(shown, len(shown))
-
-
 def choices(keep: str) -> str:
     """Return the blocker's remedy."""
     readers = "stop the programs that read _changes, which must start again from 0"
     if keep == RESTORED:
-        return (
-            f"stop whatever made the deletions, and {readers}."
-            " To list the deletions, the restore needs this server running, and accepting the inventory's login."
-            " The replications can keep running"
-        )
+        return f"stop whatever made the deletions, and {readers}. The replications can keep running"
     if keep:
         return f"{readers}. The replications can keep running"
     return f"add {CHOICES}. Beforehand, {readers}. The replications can keep running"
@@ -156,7 +147,7 @@ def problems(result: Result, has_sequences: bool) -> list[str]:
 
 
 def _documents(sample: Facts) -> str:
-    return _first(sample["first"], sample["count"])
+    return names(sample["first"], SHOWN, sample["count"])
 
 
 def no_sequences(path: str) -> str:

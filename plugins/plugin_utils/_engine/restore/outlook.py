@@ -42,7 +42,9 @@ def require_drill(node: Restore) -> None:
     """Refuse a drill that the settings rule out, or that cannot follow an unfinished restore which was none."""
     if not node.wants_drill:
         return
-    drill.require_consistent(node)
+    if node.keep == "newer" or (node.keep and product_of_backup(node).has_peers):
+        problem = f"fleet_restore_keep={node.keep} is about replication peers, and a drill contacts none"
+        raise drill.refusal(problem, "unset one of fleet_restore_keep and fleet_restore_drill")
     if node.found["unfinished"] and not node.found["unfinished"].get("is_drill"):
         drill.require_possible(node, _query(node, "predicted"))
 
@@ -55,7 +57,7 @@ def expected(node: Restore) -> Iterator[Finding]:
         message = f"Could not check whether the restore opens the server, or brings back revoked logins: {problem}"
         yield node.finding("access-unchecked", "blocker", message, "remove the cause, or check both after the restore")
     if "problem" not in prediction:
-        _require_admin(node, prediction)
+        yield from _about_admin(node, prediction)
         yield from _about_logins(node, prediction)
         yield from _about_retention(node, prediction)
 
@@ -65,17 +67,22 @@ def _rejected(node: Restore) -> str:
     return f"The backup does not accept the inventory's {variables} as an administrator's"
 
 
-def _require_admin(node: Restore, prediction: Outlook) -> None:
-    """Refuse fleet_restore_keep without a login for the restored server. Its peers would act before anyone could."""
+def _about_admin(node: Restore, prediction: Outlook) -> Iterator[Finding]:
+    """Foresee a lack of a login for the restored server. With fleet_restore_keep, its peers would act before anyone could."""
     product = product_of_backup(node)
     lacks_login = prediction["checks_logins"] and "username" not in product.credentials()
-    if node.keep and product.has_peers and (lacks_login or prediction["will_be_rejected"]):
+    if not lacks_login and not prediction["will_be_rejected"]:
+        return
+    if node.keep and product.has_peers:
         raise FleetError(
             f"fleet_restore_keep={node.keep} needs an administrator of the restored server. {_rejected(node)}",
             remedy=f"set them to what was valid at {timestamp(node.found['manifest']['began'])}, and let a running server"
             " accept that too. If that is lost, see docs/restore_by_hand.md#if-the-credentials-are-lost",
             reason="credentials",
         )
+    if len(node.members) > 1:
+        message = f"The run will be unable to check that the restored members see each other. {_rejected(node)}"
+        yield node.finding("members-unchecked", "blocker", message, "check /_membership yourself after the restore")
 
 
 def about_undo(node: Restore) -> Iterator[Finding]:
@@ -131,7 +138,7 @@ def follow_up(node: Restore) -> Iterator[str]:
     """Keep expired data if that is asked for only now, and verify a drill."""
     if utility.is_dry_run(node):
         return
-    review = _query(node, "reviewed")
+    review = node.result.get("review") or _query(node, "reviewed")
     if "problem" in review and node.keep:
         remedy = (
             "give the inventory the credentials of the backup's time, and run again before the first retention check"

@@ -23,7 +23,7 @@ def test_a_plain_backup_gets_no_remark():
 def test_strays_are_a_warning():
     [finding] = files.expected(found(strays=["../@eaDir", ".DS_Store"], stray_count=9))
     assert finding["severity"] == "warning"
-    assert finding["message"].endswith("/backups/db1/@eaDir, /backups/db1/first/.DS_Store and 7 others")
+    assert finding["message"].endswith("/backups/db1/@eaDir, /backups/db1/first/.DS_Store and 7 more")
 
 
 def test_a_missing_file_and_an_expired_certificate_are_said_beforehand():
@@ -32,6 +32,15 @@ def test_a_missing_file_and_an_expired_certificate_are_said_beforehand():
     assert "typesdb names /srv/types.db" in missing["message"]
     assert "/cert.pem expired at 1970-01-02" in expired["message"]
     assert (expired["id"], expired["severity"]) == ("certificate-expired", "blocker")
+
+
+def test_a_certificate_that_cannot_be_read_needs_a_decision():
+    [finding] = files.expected(found(unread_certificates=["/cert.pem"]))
+    assert (finding["id"], finding["severity"], finding["subjects"]) == (
+        "certificate-unchecked",
+        "blocker",
+        ["/cert.pem"],
+    )
 
 
 def test_a_group_that_the_host_lacks_is_said_beforehand():

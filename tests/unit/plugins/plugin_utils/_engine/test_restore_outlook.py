@@ -39,6 +39,13 @@ def stopping(node):
     return [found["id"] for found in outlook.expected(node) if found["severity"] != "warning"]
 
 
+def test_a_restore_that_has_just_finished_needs_no_further_call():
+    node = node_with(lambda _options: pytest.fail("a further call"))
+    node.result = {"review": {"hold": {}, "retention": [{"policy": POLICY, "usual": DAY, "duration": DAY}]}}
+    [step] = outlook.follow_up(node)
+    assert "keeps its points for 1 d" in step
+
+
 def test_a_plain_server_gets_no_sentence():
     assert [*outlook.expected(node_with({})), *outlook.follow_up(node_with({}))] == []
 
@@ -57,6 +64,16 @@ def test_a_plain_server_gets_no_sentence():
 )
 def test_each_wider_access_is_a_decision_of_its_own(found, ids):
     assert stopping(node_with(found)) == ids
+
+
+@pytest.mark.parametrize(
+    ("found", "ids"),
+    [({"will_be_rejected": True}, ["members-unchecked"]), ({"checks_logins": True}, ["members-unchecked"]), ({}, [])],
+)
+def test_a_cluster_that_will_reject_the_run_needs_its_decision_before_any_change(monkeypatch, found, ids):
+    monkeypatch.setattr(Restore, "members", ["a", "b"])
+    monkeypatch.setattr(Restore, "_options", lambda _node, _name: {"host": "a"})
+    assert stopping(node_with(found, "couchdb")) == ids
 
 
 @pytest.mark.parametrize(("can_lengthen", "ids"), [(True, []), (False, ["retention-shortened"])])
