@@ -7,8 +7,6 @@
   become: true
   vars:
     fleet_group: all
-    fleet_path: auto
-    fleet_direction: backup
   tasks:
     - name: Back up
       ansible.builtin.include_role:

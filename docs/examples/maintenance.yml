@@ -19,7 +19,16 @@
         state: enabled
         observers: "{{ members[1:] }}"
 
-    # Your tasks go here. If one fails, the node stays in maintenance mode.
+    # Your tasks go here. They may restart CouchDB or reboot the node. If one fails, the node stays in maintenance mode.
+
+    - name: Wait until the node answers and is connected to its peers
+      dbfleet.upgrade.cloudant_cluster_info:
+        nodes: "{{ members }}"
+        databases: false
+      register: cluster
+      until: cluster.problems is defined and cluster.problems | rejectattr('id', 'eq', 'in-maintenance') | list | length == 0
+      retries: 300
+      delay: 2
 
     - name: Wait until the node's replicas have caught up
       dbfleet.upgrade.cloudant_sync:

@@ -89,9 +89,9 @@ options:
     NODES = r"""
 options:
   nodes:
-    description: The address of every member of the cluster.
+    description: The address of every member of the cluster, each as C(HOST), C(HOST:PORT) or a dictionary.
     type: list
-    elements: dict
+    elements: raw
     required: true
     suboptions:
       host:

@@ -87,10 +87,7 @@ seealso:
 EXAMPLES = r"""
 - name: Wait until the upgraded node has caught up
   dbfleet.upgrade.cloudant_sync:
-    nodes:
-      - host: couchdb1.example.com
-      - host: couchdb2.example.com
-      - host: couchdb3.example.com
+    nodes: [couchdb1.example.com, couchdb2.example.com, couchdb3.example.com]
     node: couchdb@couchdb2.example.com
     username: admin
     password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"
@@ -98,10 +95,7 @@ EXAMPLES = r"""
 
 - name: Wait until all replicas are in sync
   dbfleet.upgrade.cloudant_sync:
-    nodes:
-      - host: couchdb1.example.com
-      - host: couchdb2.example.com
-      - host: couchdb3.example.com
+    nodes: [couchdb1.example.com, couchdb2.example.com, couchdb3.example.com]
     limit: 300
     username: admin
     password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"
@@ -109,10 +103,7 @@ EXAMPLES = r"""
 
 - name: Check two databases without waiting
   dbfleet.upgrade.cloudant_sync:
-    nodes:
-      - host: couchdb1.example.com
-      - host: couchdb2.example.com
-      - host: couchdb3.example.com
+    nodes: [couchdb1.example.com, couchdb2.example.com, couchdb3.example.com]
     databases: [orders, _users]
     username: admin
     password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"

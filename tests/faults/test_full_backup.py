@@ -55,6 +55,19 @@ def test_the_playbook_backs_up_a_whole_cluster_or_nothing(fleet):
     assert three.sh("db1", "find /var/lib/dbfleet -name '*.deb'") == ""
 
 
+def test_the_role_backs_up_the_hosts_of_the_operators_play(fleet, tmp_path):
+    three = start(fleet, "--nodes", "3")
+    three.sh("influx2", f"rmdir '{DIRECTORY}'")
+    tasks = [{"include_role": {"name": "dbfleet.upgrade.backup"}}, {"command": "touch /tmp/after-backup"}]
+    play = tmp_path / "own.yml"
+    play.write_text(json.dumps([{"hosts": "influx1,influx2", "gather_facts": False, "tasks": tasks}]))
+    run = three.run(playbook=str(play))
+    assert run.recap("failures") == {"influx2": 1}, run.text
+    assert backups(three) == [[result(run)["run"]], [], []]
+    assert result(run)["nodes"][0]["full_backup"]["proof"]
+    assert ["after-backup" in three.sh(node, "ls /tmp") for node in three.hosts] == [True, False, False]
+
+
 def test_a_slice_without_the_first_host_is_backed_up(fleet):
     two = start(fleet, "--nodes", "2")
     run = two.run(playbook="backup", fleet_slice="2/2")

@@ -30,7 +30,7 @@ pathlib.Path("pid").write_text(str(os.getpid()))
 signal.signal(signal.SIGINT, signal.SIG_DFL)  # the tests may run as a background job, which ignores it
 os.execv(sys.argv[1], sys.argv[1:])
 """
-STANDALONE = {"cleanup", "influxdb_rebalance", "fleet rewrite"}
+STANDALONE = {"backup", "cleanup", "influxdb_rebalance", "fleet rewrite"}
 
 
 def load(path):
@@ -169,6 +169,13 @@ def test_every_entry_point_names_a_playbook_that_exists():
     for role, entry in entry_points():
         playbook = error_of(role, entry).partition("ansible-playbook dbfleet.upgrade.")[2].partition("'")[0]
         assert (ROOT / f"playbooks/{playbook}.yml").exists(), (role, entry)
+
+
+def test_the_summary_of_a_role_that_cannot_run_alone_names_its_playbook():
+    for role in {role for role, entry in entry_points() if entry == "main"}:
+        summary = load(ROOT / f"roles/{role}/meta/main.yml")["galaxy_info"]["description"]
+        playbook = summary.partition("the playbook dbfleet.upgrade.")[2]
+        assert (ROOT / f"playbooks/{playbook}.yml").exists(), role
 
 
 def test_a_node_can_be_inspected_without_a_plan_but_not_changed():

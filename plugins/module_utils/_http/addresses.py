@@ -15,7 +15,7 @@ import socket
 from ansible.module_utils.common.validation import check_type_dict, check_type_int, check_type_str
 
 from .._errors import FleetError
-from .._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
+from .._typing import Any, Dict, List, Optional, Sequence, Tuple  # noqa: F401
 
 HOST_AND_PORT = re.compile(r"(?:\[(.+)\]|([^:]+))(?::(\d+))?$")
 PLAIN_ADDRESS = re.compile(r"[\w.:%\[\]-]+$", re.UNICODE)
@@ -31,27 +31,33 @@ def split_address(text):
     return bracketed_host or plain_host, int(port) if port else None
 
 
-def parse_server(entry, option):
-    # type: (Any, str) -> Dict[str, Any]
-    """Return host and port of an entry of a list option: HOST, HOST:PORT or a dictionary.
+def parse_server(entry, option, further_keys=()):
+    # type: (Any, str, Sequence[str]) -> Dict[str, Any]
+    """Return host, port and the further keys of an entry of a list option: HOST, HOST:PORT or a dictionary.
 
     Ansible validates suboptions only where every entry must be a dictionary.
     """
+    server = dict.fromkeys(further_keys)  # type: Dict[str, Any]
     if isinstance(entry, (str, type(u""))) and PLAIN_ADDRESS.match(entry):
         host, port = split_address(entry)
-        return {"host": host, "port": port}
+        return dict(server, host=host, port=port)
     try:
         fields = dict(check_type_dict(entry))
         host = check_type_str(fields.pop("host", None) or "")
         port = fields.pop("port", None)
+        for key in further_keys:
+            value = fields.pop(key, None)
+            if value is not None:
+                server[key] = check_type_str(value)
         if host and not fields:
-            return {"host": host, "port": None if port is None else check_type_int(port)}
+            return dict(server, host=host, port=None if port is None else check_type_int(port))
     except (TypeError, ValueError):
         pass
+    keys = ["host", "port"] + list(further_keys)
     # The entry is not quoted, because a URL may hold a password.
     raise FleetError(
         "An entry of {0} is not an address".format(option),
-        "HOST, HOST:PORT, or a dictionary with only host and port",
+        "HOST, HOST:PORT, or a dictionary with only {0} and {1}".format(", ".join(keys[:-1]), keys[-1]),
         "correct " + option,
         reason="address",
     )

@@ -17,7 +17,8 @@ import ssl
 from ansible.module_utils.common.text.converters import to_native
 
 from .._errors import FleetError
-from .._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
+from .._typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Tuple  # noqa: F401
+from .addresses import parse_server
 
 USER_AGENT = "dbfleet"
 """Tells the collection's requests from those of clients, in a server's log and counters."""
@@ -97,14 +98,14 @@ def arguments(port):
     }
 
 
-def targets(params, option):
-    # type: (Dict[str, Any], str) -> List[Dict[str, Any]]
-    """Return target() for each server in a list option, which must not be empty."""
+def targets(params, option, further_keys=()):
+    # type: (Dict[str, Any], str, Sequence[str]) -> List[Dict[str, Any]]
+    """Return target() for each server in a list option, which must not be empty. See parse_server() for its entries."""
     if not params[option]:
         raise FleetError(
             "{0} is empty".format(option), "the address of every node", "list at least one server", reason="server"
         )
-    return [target(params, server) for server in params[option]]
+    return [target(params, parse_server(entry, option, further_keys)) for entry in params[option]]
 
 
 def target(params, server):

@@ -15,14 +15,13 @@ __metaclass__ = type
 
 import time
 
-from .._couchdb.api.client import CLUSTER_ARGUMENTS, connect
+from .._couchdb.api.client import CLUSTER_ARGUMENTS, connect, member_targets
 from .._couchdb.node.node import own_name
 from .._couchdb.node.rebuilt_member import RebuiltMember
 from .._couchdb.node.security_sync import SecuritySync
 from .._couchdb.node.stalled_logins import PatientClient
 from .._errors import FleetError, name_list
 from .._host.job import monotonic
-from .._http.connection import targets
 from .._typing import Any, Dict, List  # noqa: F401
 
 REBUILT = {"stall_timeout": {"type": "int", "default": 3600}}  # seconds without progress in the purges
@@ -38,10 +37,11 @@ def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Synchronize the security objects among the members. Fails first if the nodes option omits a member."""
     clients = []  # type: List[Any]
-    for target in targets(params, "nodes"):
+    targets = member_targets(params)
+    for target in targets:
         clients.append(PatientClient(connect(target), monotonic, time.sleep))
     names = []
-    for client, node in zip(clients, params["nodes"]):
+    for client, node in zip(clients, targets):
         detected_name = own_name(client, node["host"])
         names.append(detected_name or node["name"])
 

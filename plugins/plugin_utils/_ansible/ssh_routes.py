@@ -416,7 +416,7 @@ def hosts_in(value: Any, key: str = "") -> Iterator[str]:
             yield from hosts_in(item, key)
     elif value and key in ("host", *HOST_ALIASES):
         yield _normalized(value)
-    elif value and key in ("meta_nodes", "observers"):
+    elif value and key in ("nodes", "meta_nodes", "observers"):
         for entry in str(value).split(","):  # Ansible makes a list of such text
             with contextlib.suppress(FleetError):  # the module reports a malformed entry
                 yield _normalized(parse_server(entry, key)["host"])

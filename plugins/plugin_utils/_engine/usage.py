@@ -112,7 +112,7 @@ def _is_prepared(role: str, entry: str, fleet: Fleet) -> bool:
         return _is_engine_prepared(entry, fleet)
     if role == "influxdb_rehearse":
         return "fleet_run" in fleet.run.variables
-    if role in ("backup", "restore"):
+    if role == "restore":
         return fleet.variables.get("fleet_direction") == role
     return True
 

@@ -4,6 +4,8 @@ argument_specs:
     short_description: Write a full backup of a running server
     description:
       - Writes the data, configuration and package of each node to C(fleet_backup_dir), and verifies them. A cluster is backed up as a whole.
+      - In your own play, C(include_role) backs up the play's hosts, and fails those without a verified backup. The play needs the
+        strategy C(linear), and all members of a cluster in the same batch.
       - A file that the server's settings name is left out if it is missing, is over 4 MiB, or is a directory with over 200 entries.
         The result names it, and so does C(left_out) in the backup's manifest.
       - A backup without C(manifest.json) is unfinished, and the next backup removes it.

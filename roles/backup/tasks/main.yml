@@ -1,8 +1,4 @@
 ---
-- name: Check that the playbook runs this role
-  dbfleet.upgrade.fleet_step: {step: fleet.check_usage}
-  run_once: true
-
 - name: Collect the node's settings
   ansible.builtin.include_role:
     name: dbfleet.upgrade.fleet
@@ -21,6 +17,7 @@
 
 - name: Back up a selected node
   when: inventory_hostname in hostvars['localhost'].fleet_selected_hosts
+  become: true
   block:
     - name: Look for the host's servers
       ignore_unreachable: true

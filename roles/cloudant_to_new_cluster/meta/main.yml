@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: dbfleet contributors
-  description: Moves the databases of Cloudant Local or Apache CouchDB into a new cluster by replication
+  description: Replicates Cloudant Local or Apache CouchDB into a new cluster. Run it with the playbook dbfleet.upgrade.couchdb_to_new_cluster
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
   platforms:

@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: dbfleet contributors
-  description: Restore servers from a full backup
+  description: Restore servers from a full backup. Run it with the playbook dbfleet.upgrade.restore
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
   platforms:

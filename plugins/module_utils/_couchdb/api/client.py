@@ -37,12 +37,7 @@ ARGUMENTS = dict(
 # For modules that are given the addresses of many nodes.
 CLUSTER_ARGUMENTS = dict(
     {name: option for name, option in ARGUMENTS.items() if name != "host"},
-    nodes={
-        "type": "list",
-        "elements": "dict",
-        "required": True,
-        "options": dict(connection.ADDRESS, name={"type": "str"}),
-    },
+    nodes=dict(connection.SERVERS, required=True, options=dict(connection.ADDRESS, name={"type": "str"})),
 )
 # For modules that also query shard replicas.
 NODE_LOCAL_ARGUMENTS = {"node_local_port": {"type": "int", "default": 5986}}
@@ -52,6 +47,12 @@ IN_MEMORY = {"X-Couch-Persist": "false"}
 MAPS_PER_PAGE = 500
 CHECKPOINTS = "_local/shard-sync"
 """Prefix of the documents in which shard replicas record their internal replication."""
+
+
+def member_targets(params):
+    # type: (Dict[str, Any]) -> List[Dict[str, Any]]
+    """Return the module's parameters for each entry of the option nodes, with its host, port and name."""
+    return connection.targets(params, "nodes", further_keys=["name"])
 
 
 def connect(params):

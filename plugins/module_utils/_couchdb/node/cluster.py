@@ -25,6 +25,7 @@ from ..._http import connection
 from ..._text import plural
 from ..._typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY
+from ..api.client import member_targets
 from .node import is_being_rebuilt, read_node
 
 Json = Dict[str, Any]
@@ -46,7 +47,7 @@ Range = collections.namedtuple("Range", ["database", "bounds", "nodes"])
 def read_cluster(params, connect):
     # type: (Json, Callable[[Json], Any]) -> Json
     """Return the result of cloudant_cluster_info."""
-    targets = connection.targets(params, "nodes")
+    targets = member_targets(params)
     clients = [connect(target) for target in targets]
     nodes = [read_member(client, target) for client, target in zip(clients, targets)]
     reached = [node for node in nodes if node["reached"]]

@@ -15,10 +15,10 @@ __metaclass__ = type
 import functools
 
 from ..._errors import FleetError
-from ..._http import connection
 from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY, READS_BOTH
 from ..api.api import url_path
+from ..api.client import member_targets
 from ..config import shared_settings
 from .cluster import hosts_by_version, member_problems, read_member
 
@@ -32,7 +32,7 @@ def read_peers(params, connect, sleep):
     # type: (Json, Callable[[Json], Any], Callable[[float], Any]) -> Json
     """Return the result of cloudant_cluster_info with the option lost."""
     name = params["lost"]
-    targets = connection.targets(params, "nodes")
+    targets = member_targets(params)
     clients = [connect(target) for target in targets]
     nodes = [read_member(client, target) for client, target in zip(clients, targets)]
     reached = [node for node in nodes if node["reached"]]

@@ -28,9 +28,8 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
 from ..._host.threads import thread_pool
-from ..._http import connection
 from ..._typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401
-from ..api.client import CLUSTER_ARGUMENTS, NODE_LOCAL_ARGUMENTS
+from ..api.client import CLUSTER_ARGUMENTS, NODE_LOCAL_ARGUMENTS, member_targets
 from .cluster import member_problems
 from .replicas import (
     Node,
@@ -449,7 +448,7 @@ def compare(params, connect, check_mode, clock, sleep):
     start = clock()
     if not params["nodes"]:
         raise FleetError("No nodes are given", "the address of every member", "set nodes", reason="members")
-    nodes = [_node(params, address, connect, clock, sleep) for address in params["nodes"]]
+    nodes = [_node(target, connect, clock, sleep) for target in member_targets(params)]
     begun_round = params.get("round") or {}
     pool = thread_pool(min(len(nodes), MAX_THREADS))
     try:
@@ -479,8 +478,7 @@ def _time_limit(params, check_mode):
     return min(params["wait"], params["limit"])
 
 
-def _node(params, address, connect, clock, sleep):
-    # type: (Json, Json, Callable[[Json], Any], Callable[[], float], Callable[[float], Any]) -> Node
-    target = connection.target(params, address)
+def _node(target, connect, clock, sleep):
+    # type: (Json, Callable[[Json], Any], Callable[[], float], Callable[[float], Any]) -> Node
     client = PatientClient(connect(target), clock, sleep)
-    return Node(client, target["host"], target["port"], address["name"])
+    return Node(client, target["host"], target["port"], target["name"])

@@ -12,7 +12,6 @@ import collections
 
 from ..._errors import FleetError
 from ..._http import connection
-from ..._http.addresses import parse_server
 from ..._typing import Any, Callable, Dict, List  # noqa: F401
 
 MetaStatus = Dict[str, Any]
@@ -28,8 +27,7 @@ def find_leader(params, connect):
 
     connect makes a MetaNode from the module's parameters and one address.
     """
-    servers = [parse_server(entry, "meta_nodes") for entry in params["meta_nodes"] or ()]
-    targets = connection.targets(dict(params, meta_nodes=servers), "meta_nodes")
+    targets = connection.targets(params, "meta_nodes")
     clients = [connect(target) for target in targets]
     statuses = [connection.query_server(target, client.status) for client, target in zip(clients, targets)]
 

@@ -34,3 +34,8 @@ def test_each_form_of_a_server_is_read(entry, host, port):
 def test_anything_else_names_the_option(entry):
     with pytest.raises(FleetError, match="correct meta_nodes"):
         parse_server(entry, "meta_nodes")
+
+
+@pytest.mark.parametrize(("entry", "name"), [("db1:5984", None), ({"host": "db1", "port": 5984, "name": "a@b"}, "a@b")])
+def test_an_entry_may_have_further_keys(entry, name):
+    assert parse_server(entry, "nodes", ["name"]) == {"host": "db1", "port": 5984, "name": name}
