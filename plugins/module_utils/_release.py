@@ -68,6 +68,22 @@ def number(text):
     return canonical(text)
 
 
+def revision_tag(package_version):
+    # type: (str) -> str
+    """Return what distinguishes the packages of one version, in a form that can be part of a directory name.
+
+    That is 1+deb12u4 for 2.6.12-1+deb12u4, and 0 for a package without a revision.
+    """
+    without_epoch = package_version.rpartition(":")[2]
+    revision = without_epoch
+    match = FORM.match(without_epoch)
+    if match:
+        version_end = max(match.end(group) for group in ("release", "candidate", "enterprise"))
+        revision = without_epoch[version_end:]
+    tag = re.sub(r"[^A-Za-z0-9+]+", ".", revision).strip(".")
+    return tag or "0"
+
+
 def is_open_cluster(text):
     # type: (str) -> bool
     """Return whether a version is one of InfluxDB Cluster."""

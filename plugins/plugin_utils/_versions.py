@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -44,7 +43,7 @@ class Version:
 
 
 class RevisionTags(NamedTuple):
-    """The revisions of the packages before and after a change, as revision_tag() returns them."""
+    """The revisions of the packages before and after a change, as _release.revision_tag() returns them."""
 
     source: str
     target: str
@@ -103,20 +102,6 @@ def is_later(version: str, other: str) -> bool:
     if parsed.release == parsed_other.release:
         return not same(version, other) and bool(parsed_other.candidate)
     return parsed.release > parsed_other.release
-
-
-def revision_tag(package_version: str) -> str:
-    """Return what distinguishes the packages of one version, in a form that can be part of a directory name.
-
-    That is 1+deb12u4 for 2.6.12-1+deb12u4, and 0 for a package without a revision.
-    """
-    without_epoch = package_version.rpartition(":")[2]
-    revision = without_epoch
-    if match := FORM.match(without_epoch):
-        version_end = max(match.end(group) for group in ("release", "candidate", "enterprise"))
-        revision = without_epoch[version_end:]
-    tag = re.sub(r"[^A-Za-z0-9+]+", ".", revision).strip(".")
-    return tag or "0"
 
 
 def revisions_of(change_id: str) -> RevisionTags:

@@ -14,6 +14,8 @@ import test_cloudant_db as couchdb
 import test_influxdb_enterprise as enterprise
 from conftest import LAB, Fleet, packages, refused
 from runs import Run, phrase
+from swaps import SwapStep, kill_run_and_swap
+from test_couchdb_lockout import needs
 from test_rpm import BOTH, REPOSITORIES, TOOLS
 
 from dbfleet_lab.packaging import variants
@@ -209,3 +211,28 @@ def test_a_new_revision_is_rolled_out_and_back(fleet: Start, tmp_path: Path, pla
     assert all(node["rollback_to"] for node in status.status_nodes), status.text
     done(one, playbook="rollback", fleet_hosts=playbook)
     assert not any(revised())
+
+
+@needs("3.5.2")
+def test_a_build_for_another_distribution_is_an_upgrade(fleet: Start, tmp_path: Path) -> None:
+    """The name bookworm sorts before bullseye, so the rollback package is the newer one."""
+    one = fleet("--product", "couchdb", "--version", "3.5.2", kind=couchdb.Cluster)
+    bookworm = packages() / "couchdb_3.5.2_amd64.deb"
+    put(one, "db1", bookworm)
+    one.sh(
+        "db1",
+        """set -e; cd /srv/lab; dpkg-deb -R *.deb tree; sed -i '/^Version/s/~bookworm/~bullseye/' tree/DEBIAN/control
+        dpkg-deb -Znone -b tree bullseye; DEBIAN_FRONTEND=noninteractive dpkg --force-confold -i bullseye
+        systemctl restart couchdb; until curl -s 127.0.0.1:5984; do sleep 1; done""",
+    )
+    target = {"fleet_target_version": "3.5.2", "fleet_package": {"file": str(bookworm)}}
+
+    def build() -> str:
+        return one.sh("db1", "dpkg-query -W -f '${Version}' couchdb")
+
+    kill_run_and_swap(one, lambda: one.start(**target), SwapStep("ready"), "db1")
+    done(one, **target)
+    assert build() == "3.5.2~bookworm"
+    done(one, "nothing", **target)
+    done(one, playbook="rollback", fleet_hosts="cloudant_db")
+    assert build() == "3.5.2~bullseye"

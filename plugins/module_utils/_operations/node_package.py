@@ -33,6 +33,7 @@ ARGUMENTS = {
     "path": {"type": "path"},
     "sha256": {"type": "str"},  # checked for every source except installed
     "backup_id": {"type": "str"},  # the change to roll back, which selects the revision; with image, the one to start
+    "revision": {"type": "str"},  # the tag of the build, if the rollback package has the same version
     "service": {"type": "str"},  # for a rollback: fail if its edited unit or script uses a file that the package lacks
     "unpack": {"type": "path"},  # a directory, whose content is replaced
     "binary": {"type": "path"},  # the server's binary, for an archive install
@@ -55,6 +56,8 @@ def execute(options, check_mode):
     )
     if options.get("backup_id") and not binary and not options["sha256"]:
         wanted = staging.for_rollback(wanted, options["dest"], options["backup_id"], packages)
+    elif options.get("revision"):
+        wanted = staging.as_staged(wanted, options["dest"], options["revision"])
     elif options["sources"] == ORIGINAL_OR_REBUILT and not options["sha256"]:
         wanted = staging.as_installed(wanted, packages)
 

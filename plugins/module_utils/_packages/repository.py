@@ -14,7 +14,7 @@ import tempfile
 from .._errors import FleetError
 from .._typing import Any, Dict  # noqa: F401
 from . import signing_keys, staging
-from .order import is_newer, without_epoch
+from .order import replaces, without_epoch
 
 
 def has_newer_revision(wanted, packages):
@@ -32,7 +32,7 @@ def has_newer_revision(wanted, packages):
         return False
     manager = "rpm" if packages.ending == ".rpm" else "dpkg"
     # dnf's list has no epochs.
-    return is_newer(without_epoch(available_version), without_epoch(installed_version), manager)
+    return replaces(without_epoch(available_version), without_epoch(installed_version), manager)
 
 
 def describe_candidate(wanted, packages):

@@ -227,6 +227,13 @@ def for_rollback(wanted, dest, backup_id, packages):
     return _narrowed(wanted, candidates)
 
 
+def as_staged(wanted, dest, revision):
+    # type: (Wanted, str, str) -> Wanted
+    """Narrow a version to the staged build with this revision tag. The rollback package may be a newer one."""
+    versions = [record["version"] for record in _records_in(dest, (Debs, Rpms)) if matches(record, wanted)]
+    return _narrowed(wanted, [version for version in versions if _release.revision_tag(version) == revision])
+
+
 def as_installed(wanted, packages):
     # type: (Wanted, Any) -> Wanted
     """Narrow a version to the installed revision, if that belongs to it."""

@@ -16,12 +16,13 @@ import json
 import re
 from typing import Any, Literal
 
-from ...module_utils._packages.order import is_newer
+from ...module_utils._packages.order import replaces
+from ...module_utils._release import revision_tag
 from .._records import Facts
 from .._records.change import LatestUpgrade, Swap
 from .._records.node import Change, Node, NodeInfo, NodeSummary, Recovery, Slurped
 from .._records.packages import PackageInfo, PlanPackage
-from .._versions import is_later, revision_tag, revisions_of, same
+from .._versions import is_later, revisions_of, same
 
 
 def read_note(result: Slurped) -> dict[str, Any]:
@@ -70,7 +71,7 @@ def revision(node: Facts, candidate: PackageInfo) -> list[str]:
 
 
 def _changes_only_revision(node: Facts, candidate: PackageInfo) -> bool:
-    """Return whether the run installs another build of the node's version. For a package, that must be a newer one."""
+    """Return whether the run installs another build of the node's version."""
     if node.get("resume"):  # the interrupted change may already have installed it
         return _is_revision_change(node["resume"].get("id", ""))
 
@@ -82,7 +83,7 @@ def _changes_only_revision(node: Facts, candidate: PackageInfo) -> bool:
     if manager not in ("dpkg", "rpm") or candidate.get("manager", manager) != manager:
         return False
     is_same_version = same(installed, available) and same(node["version"], available)
-    return is_same_version and is_newer(available, installed, manager)
+    return is_same_version and replaces(available, installed, manager)
 
 
 def _is_revision_change(change_id: str) -> bool:

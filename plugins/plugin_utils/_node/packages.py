@@ -21,7 +21,7 @@ from .._records.change import Swap
 from .._records.packages import DisplacedPackage, InstallInfo, PackageInfo, RollbackPackage, StagedPackage, SwapPackage
 from .._steps.errors import ModuleError
 from .._steps.modules import NODE_INSTALL_INFO, NODE_PACKAGE, NODE_PACKAGE_INFO, NODE_SWAP
-from .._versions import is_ahead, same
+from .._versions import is_ahead, revisions_of, same
 from . import containers, images, outage
 from .changes import swaps
 from .fleet import Fleet
@@ -184,6 +184,7 @@ def _stage_target(fleet: Fleet, name: str, planned_sha256: str) -> None:
     package = fleet.packages["new"]
     sha256 = package.get("sha256", planned_sha256)
     options = {**_options(fleet, name, fleet.target_version), "sha256": sha256 or None}
+    options["revision"] = revisions_of(fleet.plan_node.get("backup_id", "")).target or None
     if package.get("path") and not fleet.runtime:
         if uploaded := fleet.host.upload_package(package["path"], fleet.stage_dir, sha256):
             fleet.host.call_later(NODE_PACKAGE, keep, **options, path=uploaded, sources=["file"])

@@ -20,8 +20,8 @@ from datetime import datetime, timezone
 from typing import Any, NamedTuple
 
 from ...module_utils._container.reference import NOT_PULLED
-from ...module_utils._release import number
-from .._versions import revision_tag, revisions_of
+from ...module_utils._release import number, revision_tag
+from .._versions import revisions_of
 from .ahead import keep_later_versions
 from .checks import (
     check_names,

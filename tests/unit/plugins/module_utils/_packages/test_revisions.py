@@ -104,3 +104,16 @@ def test_only_the_installed_revision_replaces_a_rebuild(tmpdir, monkeypatch, ava
     options = dict(dict.fromkeys(node_package.ARGUMENTS), dest=str(tmpdir), sources=node_package.ORIGINAL_OR_REBUILT)
     found = node_package.execute(options, check_mode=True)
     assert (found["source"], found["version"]) == (source, "1.3.9-1")
+
+
+def test_a_resumed_change_takes_its_own_build_although_the_rollback_package_sorts_later(tmpdir):
+    for version in ("1.3.9~bookworm", "1.3.9~bullseye"):
+        tmpdir.join("db_{0}.deb.json".format(version)).write(
+            json.dumps({"name": "db", "version": version, "arch": "amd64"})
+        )
+    wanted = staging.as_staged(WANTED, str(tmpdir), "bookworm")
+    assert (wanted.version, wanted.is_exact) == ("1.3.9~bookworm", True)
+
+
+def test_the_repositories_build_for_another_distribution_is_an_update():
+    assert repository.has_newer_revision(WANTED, Packages("1.3.9~bullseye", ["1.3.9~bookworm"]))

@@ -51,6 +51,24 @@ def test_only_a_newer_package_of_the_version_counts(offered, is_update):
     assert bool(changes.revision(installed("1.4.3-2"), {"package_version": offered})) == is_update
 
 
+@pytest.mark.parametrize(
+    ("present", "offered", "is_update"),
+    [
+        ("1.4.3~bullseye", "1.4.3~bookworm", True),
+        ("1.4.3~bookworm", "1.4.3~bullseye", True),
+        ("1.4.3-2~bullseye", "1.4.3-1~bookworm", True),
+        ("1.4.3", "1.4.3~bookworm", True),
+        ("1.4.3-2.el8", "1.4.3-1.el9", True),
+        ("1.4.3~bookworm", "1.4.3~bookworm", False),
+        ("1.4.3.1~bookworm", "1.4.3~bookworm", False),
+        ("1.4.3-1+deb12u3", "1.4.3-1+deb12u2", False),
+        ("1.4.3-1+deb12u3", "1.4.3-1", False),
+    ],
+)
+def test_a_build_for_another_distribution_counts(present, offered, is_update):
+    assert bool(changes.revision(installed(present), {"package_version": offered})) == is_update
+
+
 def test_it_is_planned_as_an_upgrade_with_a_backup_of_its_own():
     [one] = plan(node("a", version="1.4.3", revision=["1.4.3-1", "1.4.3-1+u4"])).nodes
     assert (one.state, one.backup_id, one.reason) == (
