@@ -1,4 +1,7 @@
 ---
+major_changes:
+  - The playbook ``restart`` restarts the InfluxDB, CouchDB and HAProxy servers that need it, with the checks of an upgrade.
+    The hook ``fleet_hook_while_stopped`` can update and reboot each host.
 minor_changes:
   - The role ``backup`` works with ``include_role`` in your own play.
   - The option ``nodes`` of the CouchDB modules accepts ``HOST`` and ``HOST:PORT``, as ``observers`` does.

@@ -21,6 +21,10 @@ access-privileges:
   severity: blocker
   meaning: A rollback or a restore brings back InfluxDB privileges that have since been revoked.
   action: Accept the finding, and revoke them again afterwards.
+access-settings:
+  severity: blocker
+  meaning: A restart would apply a setting that can admit more clients.
+  action: Undo the setting, or accept the finding.
 access-unchecked:
   severity: blocker
   meaning: The current or the earlier users or settings cannot be read, so a rollback or a restore may bring back revoked access or lock users out.
@@ -192,6 +196,10 @@ data-gone:
   severity: blocker
   meaning: A data directory has no shards, so a cleanup might remove their only copy.
   action: Mount or restore it. Accept the finding if you moved or dropped the data.
+data-hidden:
+  severity: blocker
+  meaning: After a restart, the server would use other directories or another Erlang name, and so no longer serve its data.
+  action: Undo the setting, or accept the finding. A difference in the data then fails nothing.
 data-stranded:
   severity: error
   meaning: The installed version does not read the data that another one wrote.
@@ -441,7 +449,15 @@ restart-differs:
   meaning: >-
     A restart would change the service's user, arguments, environment, limits or a setting. Or an edited setting cannot be compared. InfluxDB
     1.x does not report its shared secret, `[tls]` settings or Graphite templates, so any edit of a file that has them raises this finding.
-  action: Review the changes, and undo any that you do not want. Then restart the service and check it, or accept the finding to let the run apply them.
+  action: Review the changes, and undo any that you do not want. Then apply them with the playbook `restart`, or accept the finding to let the run apply them.
+restart-fails:
+  severity: error
+  meaning: The running version failed a test start with the service's user, configuration and environment.
+  action: Fix what the message names, such as an invalid setting or a missing certificate.
+restart-isolates:
+  severity: error
+  meaning: After a restart, a CouchDB node would have another Erlang name, cookie or protocol than its cluster expects.
+  action: Undo the edit of vm.args.
 restart-prevented:
   severity: error
   meaning: The service cannot start again. Its unit is masked or invalid, or requires a program, file or service that is missing.
@@ -450,6 +466,14 @@ restart-unchecked:
   severity: blocker
   meaning: The playbook `status` could not check what the next start needs.
   action: Correct the cause that the message names, and run it again.
+restart-unfinished:
+  severity: error
+  meaning: A restart was interrupted, or failed its verification.
+  action: Finish it with the playbook `restart`.
+restart-unsupported:
+  severity: error
+  meaning: The playbook `restart` does not support this kind of installation.
+  action: Leave the host out of the run.
 restore-repeated:
   severity: blocker
   meaning: A restore or rebuild has finished on this node, and the run would replace its data, with the writes since.
@@ -528,7 +552,7 @@ state-unchecked:
   action: Check the node and its load balancers. Then remove the file, or accept the finding.
 swap-unfinished:
   severity: error
-  meaning: An upgrade to another target version was interrupted.
+  meaning: An upgrade to another target version was interrupted. For a restart, any upgrade or rollback is unfinished or unverified.
   action: Finish it with that target, or run the `recover` playbook.
 update-unchecked:
   severity: warning
@@ -544,6 +568,10 @@ verification-partial:
   action: >-
     Raise the limit that the message names, start the server, or accept the finding. If something else started the new version
     before the snapshot was taken, the earlier data cannot be compared any more. Check it against your own backup, then accept.
+version-changed:
+  severity: blocker
+  meaning: The hook `while_stopped` has changed the server's version, without a backup or a rollback.
+  action: Install the former version again, or accept the finding to verify and keep the new one.
 version-path:
   severity: [error, blocker, warning]
   meaning: >-

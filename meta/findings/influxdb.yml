@@ -224,10 +224,6 @@ request-limits:
   severity: warning
   meaning: The target limits the size of writes or results by default. The upgrade turns that limit off in the configuration.
   action: Make the same edit in your configuration management. To use the limit, set it after the upgrade.
-restart-fails:
-  severity: error
-  meaning: The running version failed a test start with the service's user, configuration and environment.
-  action: Fix what the message names, such as a missing certificate or `types.db`.
 rollback-baseline:
   severity: warning
   meaning: >-

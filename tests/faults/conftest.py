@@ -40,7 +40,7 @@ CORE = os.environ.get("CORE", defaults.CORE)
 """The controller's ansible-core."""
 WORKER = os.environ.get("PYTEST_XDIST_WORKER", "alone")
 """The xdist worker's id, which keeps fleet and directory names unique."""
-ON_ALL_HOSTS = ("rollback", "recover", "status", "backup", "cleanup", "fleet")
+ON_ALL_HOSTS = ("restart", "rollback", "recover", "status", "backup", "cleanup", "fleet")
 """The playbooks that select the whole inventory by default."""
 
 
@@ -136,7 +136,7 @@ class Fleet:
         self.count += 1
         reports = self.folder / f"reports-{self.count}"
         settings = {
-            **({} if playbook in ("rollback", "recover") else self.target()),
+            **({} if playbook in ("rollback", "recover", "restart") else self.target()),
             "fleet_report_dir": str(reports),
             "fleet_cache_dir": str(self.folder / "cache"),
             **self.variables,

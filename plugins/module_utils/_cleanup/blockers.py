@@ -21,7 +21,7 @@ import os
 
 from .. import _product_names
 from .._errors import split_remedy
-from .._host import change_record, journal, lock, run_state
+from .._host import change_record, journal, lock, restart_record, run_state
 from .._host.store import read_json
 from .._typing import Any, Dict, Iterable, Iterator, List  # noqa: F401
 from .._verdict import objection
@@ -63,7 +63,7 @@ def _unfinished(state):
     if change_record.NAME in state["unreadable"]:
         yield "{0} cannot be read, so it is unknown whether a change is unfinished".format(change_record.NAME)
     for role in sorted(state["open"]):
-        yield OPEN[role]
+        yield "a restart is unfinished" if restart_record.is_restart(role) else OPEN[role]
 
 
 def _unverified(state_dir, state, accept):

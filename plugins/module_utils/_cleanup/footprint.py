@@ -39,7 +39,7 @@ LOCKS = (
     ("the process of an unfinished restore", RESTORE_JOB + ".lock"),
     ("transfer", "transfer/lock"),
     ("backfill", "catch_up.lock"),
-    ("snapshot", "backup/*/snapshots/*/activity/lock"),
+    ("snapshot", "*/*/snapshots/*/activity/lock"),
 )
 """The name of each background process, and the pattern of its lock file in the state directory."""
 

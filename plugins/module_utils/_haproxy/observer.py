@@ -13,9 +13,9 @@ import os
 import re
 
 from .._errors import FleetError, problem_of
-from .._host import procfs, restart
+from .._host import procfs, restart, staleness
 from .._http.ready import Probe
-from .._service import listeners
+from .._service import listeners, rule
 from .._service.observer import Observer
 from .._typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401
 from . import unloaded
@@ -111,6 +111,32 @@ class HaproxyObserver(Observer):
         for process in self._current_processes():
             paths.update(_config_paths(process["args"]))
         return sorted(_files_in(paths))
+
+    def _sections(self):
+        # type: () -> List[unloaded.Section]
+        return unloaded.sections_of("\n".join(procfs.read_text(path) for path in self.config_files()))
+
+    def pending_differences(self, now):
+        # type: (Dict[str, Any]) -> List[rule.Difference]
+        """Return the TCP ports that would open, close or get other addresses, as far as the text settles that."""
+        if "listeners" not in now or not staleness.changed_files(self.config_files(), self.processes[-1]["pid"]):
+            return []
+        sections = self._sections()
+        differences = []
+        for port, addresses in sorted(unloaded.bound_addresses(sections).items()):
+            name = listeners.name_of("TCP", port)
+            running = now["listeners"].get(name)
+            if set(addresses) != set((running or "").split(", ")):
+                differences.append(rule.Difference("listeners", name, running, ", ".join(addresses)))
+        listening = {socket.port for socket in self._sockets if socket.protocol == "TCP"}
+        for port in unloaded.closing_ports(sections, listening):
+            name = listeners.name_of("TCP", port)
+            differences.append(rule.Difference("listeners", name, now["listeners"].get(name), None))
+        return differences
+
+    def files_read_at_start(self):
+        # type: () -> List[str]
+        return self.config_files() + unloaded.tls_files(self._sections())
 
     def _current_processes(self):
         # type: () -> List[Dict[str, Any]]

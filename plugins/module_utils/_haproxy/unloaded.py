@@ -15,9 +15,17 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import glob
 import re
 
-from .._typing import Iterable, Iterator, List, Set, Tuple  # noqa: F401
+from .._typing import (  # noqa: F401
+    Dict,
+    Iterable,
+    Iterator,
+    List,
+    Set,
+    Tuple,
+)
 
 PROXIES = ("frontend", "backend", "listen")
 SECTIONS = PROXIES + ("global", "defaults", "peers", "resolvers", "ring", "log-forward", "userlist", "mailers")
@@ -57,16 +65,52 @@ def port_differences(sections, listening):
             configured.add(int(match.group(1)))
     differences = ["port {0} would open".format(port) for port in sorted(configured - listening)]
 
+    return differences + ["port {0} would close".format(port) for port in closing_ports(sections, listening)]
+
+
+def closing_ports(sections, listening):
+    # type: (List[Section], Set[int]) -> List[int]
+    """Return those of the open TCP ports that the configuration cannot mean."""
     # Other lines open ports too, such as those of peers and of the runtime API.
     mentions = []
     for section in sections:
         for words in section.lines:
             if words[0] in ("bind", "listen", "peer", "stats") or section.kind == "peers":
                 mentions += words
-    if not any(NOT_LITERAL.search(word) for word in mentions):
-        mentioned = {int(port) for port in re.findall(r":(\d+)", " ".join(mentions))}
-        differences += ["port {0} would close".format(port) for port in sorted(listening - mentioned)]
-    return differences
+    if not sections or any(NOT_LITERAL.search(word) for word in mentions):
+        return []
+    mentioned = {int(port) for port in re.findall(r":(\d+)", " ".join(mentions))}
+    return sorted(listening - mentioned)
+
+
+def bound_addresses(sections):
+    # type: (List[Section]) -> Dict[int, List[str]]
+    """Return the IP addresses of each TCP port. A host name is not resolved, so its port is left out."""
+    by_port = {}  # type: Dict[int, List[str]]
+    with_names = set()
+    for _proxy, addresses in _arguments(sections, "bind"):
+        for match in filter(None, map(TCP_ADDRESS.match, addresses.split(","))):
+            port = int(match.group(1))
+            family, _at, host = match.group().rpartition(":")[0].rpartition("@")
+            host = host.strip("[]")
+            if host in ("", "*"):
+                host = "::" if family.endswith("6") else "0.0.0.0"
+            if not re.match(r"[\d.]+$|.*:", host):
+                with_names.add(port)
+            by_port.setdefault(port, []).append(host)
+    return {port: sorted(set(hosts)) for port, hosts in by_port.items() if port not in with_names}
+
+
+def tls_files(sections):
+    # type: (List[Section]) -> List[str]
+    """Return the certificates and keys that the configuration names by an absolute path."""
+    paths = []
+    for section in sections:
+        for words in section.lines:
+            for keyword, path in zip(words, words[1:]):
+                if keyword in ("crt", "crt-list", "ca-file", "crl-file") and path.startswith("/"):
+                    paths += [path] + glob.glob(path + "/*")
+    return paths
 
 
 def servers_of(sections):

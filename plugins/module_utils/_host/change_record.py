@@ -27,7 +27,7 @@ from .. import _product_names
 from .._errors import FleetError
 from .._node_state import APPLIED, BEGUN, UNDONE
 from .._typing import Any, Dict, List, Optional  # noqa: F401
-from . import latest
+from . import latest, restart_record
 from .files import remove_file
 from .paths import list_dir, os_path, path_text, status
 from .store import make_dir, read_json, write_json
@@ -96,6 +96,8 @@ def save(state_dir, record=None):
 def was_stopped(backup_dir):
     # type: (str) -> bool
     """Return whether the change of a backup has stopped the service."""
+    if restart_record.has_stopped(backup_dir):
+        return True
     swap_dir = os.path.join(backup_dir, "swap")
     # keep/ is copied after the stop, also where no record is beside the backup.
     if os.path.isdir(os.path.join(swap_dir, "keep")):

@@ -61,7 +61,7 @@ import os
 from .._errors import FleetError
 from .._product_names import COUCHDB, INFLUXDB, concerns
 from .._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
-from . import change_record, journal, latest, lock
+from . import change_record, journal, latest, lock, restart_record
 from .binding import Binding
 from .copies import CLEANED
 from .job import Lock, wait_until
@@ -176,9 +176,17 @@ def service_is_unverified(state_dir, product=""):
 def backfill_is_pending(state_dir):
     # type: (str) -> bool
     """Return whether a swap has recorded an outage that no backfill has dealt with (_influxdb/schedule/outages.py)."""
-    outages = latest.swap(state_dir, INFLUXDB).read().get("outages", ())
     done_until = read_json(os.path.join(state_dir, "catch_up.json")).get("done", 0)
-    return any(outage["stopped"] > done_until for outage in outages)
+    return any(outage["stopped"] > done_until for outage in influxdb_outages(state_dir))
+
+
+def influxdb_outages(state_dir):
+    # type: (str) -> List[Dict[str, Any]]
+    """Return the recorded outages of swaps and restarts, oldest first."""
+    swap_record = latest.swap(state_dir, INFLUXDB).read()
+    restart = read_json(restart_record.swap_path(state_dir, restart_record.change_id(INFLUXDB)))
+    outages = swap_record.get("outages", []) + restart.get("outages", [])
+    return sorted(outages, key=lambda outage: outage["stopped"])
 
 
 def installation(state_dir, product=""):

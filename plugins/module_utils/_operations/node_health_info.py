@@ -31,6 +31,7 @@ ARGUMENTS = {
     "service": {"type": "str", "default": ""},
     "ready": {"type": "dict"},  # a probe as for node_swap; without it, only crashes count
     "period": {"type": "float"},  # crashes that are older than so many seconds are accepted
+    "since_restart": {"type": "bool", "default": False},  # and not since the last change of the version
     "clients": {"type": "dict", "options": CLIENTS},
 }  # type: Dict[str, Dict[str, Any]]
 SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
@@ -39,7 +40,9 @@ SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     probe = Probe(**params["ready"]) if params["ready"] else None
-    result = health.check(params["state_dir"], params["service"], probe, params["period"], params["product"] or "")
+    phases = ("restart",) if params.get("since_restart") else health.CHANGES
+    product = params["product"] or ""
+    result = health.check(params["state_dir"], params["service"], probe, params["period"], product, phases)
     has_failed_probe = probe and result["problem"]
     if params["clients"] and not has_failed_probe:
         result["clients"] = check_clients(params["clients"], observer_of)

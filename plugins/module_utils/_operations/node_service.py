@@ -43,7 +43,7 @@ TARGET = {
 ARGUMENTS = {
     "state": {
         "type": "str",
-        "choices": ["surveyed", "predicted", "recorded", "reopened", "compared"],
+        "choices": ["surveyed", "predicted", "recorded", "reopened", "compared", "pending", "tested"],
         "required": True,
     },
     "product": {"type": "str", "choices": PRODUCTS, "default": "other"},
@@ -61,6 +61,8 @@ ARGUMENTS = {
     "only_container": {"type": "bool", "default": False},  # record only the container again, and keep the rest
     "restarted": {"type": "bool", "default": False},  # without a swap; a missing baseline is then an objection
     "mixed_versions": {"type": "bool", "default": False},  # a failed read of a peer's shards is then only unchecked
+    "has_peers": {"type": "bool", "default": False},  # for the state pending
+    "was_edited": {"type": "bool", "default": False},  # for the state recorded: the restart is to apply edits
     "timeout": {"type": "int", "default": 30},
     "backup_dir": {"type": "path"},
     "target": {"type": "dict", "options": TARGET},
@@ -94,6 +96,10 @@ SPEC = {"argument_spec": ARGUMENTS, "required_if": REQUIRED}  # type: Dict[str, 
 
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    handle_state = STATES[params["state"]]
     observer_class = observer_of(params["product"])
+    if params["state"] in ("pending", "tested"):
+        from .._service import next_start  # other runs do not compile it
+
+        return next_start.STATES[params["state"]](observer_class, params, check_mode)
+    handle_state = STATES[params["state"]]
     return handle_state(observer_class, params, check_mode)

@@ -31,6 +31,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import os
 import time
 import uuid
 
@@ -42,7 +43,7 @@ from .._swap.backup import Backup
 from .._swap.data import NO_SNAPSHOTS
 from .._swap.following import unless_failed
 from .._swap.hooks import Hooks
-from .._swap.journal import Store
+from .._swap.journal import RestartStore, Store
 from .._swap.node import node_from, request_from
 from .._swap.run import Call
 from .._typing import Any, Dict, List, Tuple  # noqa: F401
@@ -105,8 +106,10 @@ READY = {
     "ca_path": {"type": "path"},
     "timeout": {"type": "float", "default": 600},  # seconds without progress, which is more open files or memory
 }
+RESTART_STATES = ["stopped", "restarted", "cleared"]
+"""See _swap/restart.py."""
 ARGUMENTS = {
-    "state": {"type": "str", "choices": ["swapped", "restored", "prepared"], "default": "swapped"},
+    "state": {"type": "str", "choices": ["swapped", "restored", "prepared"] + RESTART_STATES, "default": "swapped"},
     "id": {"type": "str", "required": True},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "service": {"type": "str", "required": True},
@@ -145,6 +148,8 @@ ARGUMENTS = {
     "wait": {"type": "float", "default": 20},  # seconds that one call waits for the swap
     "run": {"type": "str"},  # calls that share it get the stored result of a finished swap
     "timeout": {"type": "int"},  # seconds in total that the controller waits; replaces stall_timeout
+    "version": {"type": "str"},  # of a restart: the one that ran before it
+    "again": {"type": "bool", "default": False},  # restart even a server that has started since its stop
     "stall_timeout": {"type": "int", "default": 3600},
     "reconnect_timeout": {"type": "int", "default": 300},
 }
@@ -185,6 +190,27 @@ def _hooks(parameters, store, node):
     return Hooks()
 
 
+def _restart(parameters):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    from .._swap import restart
+    from .._swap.control import Control
+
+    store = RestartStore(parameters["state_dir"], parameters["id"])
+    if parameters["state"] == restart.CLEARED:
+        restart.clear(store, parameters["id"], _remove_snapshots)
+        return {"changed": True, "finished": True}
+    node = node_from(parameters, store.log)
+    _changes, snapshots = _snapshots(parameters, store, node)
+    control = Control(node, _hooks(parameters, store, node))
+    return unless_failed(restart.Restart(parameters, control, store, snapshots, detach).perform(parameters["wait"]))
+
+
+def _remove_snapshots(backup_dir):
+    # type: (str) -> None
+    if os.path.isdir(os.path.join(backup_dir, "snapshots")):
+        part("influxdb").remove_snapshots(backup_dir)
+
+
 def execute(parameters, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Prepare, start or follow a swap or its rollback. Check mode only predicts the result.
@@ -192,6 +218,10 @@ def execute(parameters, check_mode):
     The controller handles timeout, stall_timeout and reconnect_timeout.
     """
     parameters = dict(parameters, run=parameters["run"] or uuid.uuid4().hex)
+    if parameters["state"] in RESTART_STATES:
+        if check_mode:
+            return {"changed": True, "finished": True}
+        return _restart(parameters)
     store = Store(parameters["state_dir"], parameters["id"])
     only_prepares = parameters["state"] == "prepared"
     prepared = {"changed": True, "finished": True}

@@ -14,7 +14,7 @@ __metaclass__ = type
 import time
 
 from .._swap.following import follow, unless_failed
-from .._swap.journal import Store
+from .._swap.journal import store_of
 from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
@@ -29,7 +29,7 @@ SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    store = Store(params["state_dir"], params["id"])
+    store = store_of(params["state_dir"], params["id"])
     was_running = not store.lock.is_free()
     result = follow(store, params["run"], params["wait"], time.sleep)
     if result and (was_running or result["finished"]):

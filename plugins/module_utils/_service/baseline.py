@@ -128,6 +128,8 @@ def record(observer_class, params, check_mode):
     run_lock = os.path.normpath(os.path.join(params["backup_dir"], os.pardir, os.pardir, lock.NAME))
     if os.path.exists(run_lock):  # an earlier edit is the subject of preflight, not of this run
         observation["pending"] = observer.pending_edits(observation, os.path.getmtime(run_lock))
+    if params.get("was_edited"):
+        observation["pending"] = True
     awaits_verification = _awaits_verification(earlier, observation, params)
     if awaits_verification:  # a new observation would hide what that restart changed
         was_edited = observer_class(params, earlier["observation"]).files_were_edited(observation)

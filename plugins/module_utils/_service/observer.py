@@ -122,6 +122,21 @@ class Observer(object):
         """Return findings for what the next start breaks, whatever its version."""
         return []
 
+    def pending_differences(self, now):
+        # type: (Dict[str, Any]) -> List[rule.Difference]
+        """Return how the next start of the same version would differ, given the current observation."""
+        return []
+
+    def files_read_at_start(self):
+        # type: () -> List[str]
+        """Return the files whose edits pending_differences() may miss. Call that first."""
+        return self.config_files()
+
+    def test_start(self):
+        # type: () -> str
+        """Return why a server with the next start's settings fails, or "" if it does not or has another test."""
+        return ""
+
     def expected(self, after, announced):
         # type: (Dict[str, Any], List[Dict[str, Any]]) -> Tuple[Dict[str, Any], List[Dict[str, Any]]]
         """Return the baseline and its announcements in the terms of the running version, given its observation."""

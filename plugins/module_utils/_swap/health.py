@@ -25,12 +25,21 @@ from .._http.ready import (
 )
 from .._runtime.current import runtime
 from .._text import plural
-from .._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
+from .._typing import (  # noqa: F401
+    Any,
+    Dict,
+    List,
+    Optional,
+    Sequence,
+    Tuple,
+)
 
 SYSTEMD = "/run/systemd/system"
 PATIENCE = 20.0
 """Seconds for a busy server to answer."""
 PAUSE = 1.0
+CHANGES = ("upgrade", "rollback", "restore")
+"""The phases from which crashes count. A restart does not excuse the earlier crashes of a new version."""
 
 # systemd's own messages about a unit
 REQUESTED = re.compile(r"(Stopping|Reloading) ")
@@ -38,14 +47,14 @@ STARTED = re.compile(r"(Starting|Started|Reloaded) ")
 ENDED = re.compile(r"[Mm]ain process exited|Scheduled restart job|scheduling restart")
 
 
-def check(state_dir, service, probe, period=None, product=""):
-    # type: (str, str, Optional[Probe], Optional[float], str) -> Dict[str, Any]
+def check(state_dir, service, probe, period=None, product="", phases=CHANGES):
+    # type: (str, str, Optional[Probe], Optional[float], str, Sequence[str]) -> Dict[str, Any]
     """Return the problem, or "", and the number of recorded crashes.
 
     period: only the crashes of so many seconds are a problem. The operator has accepted the earlier ones.
     """
     entries = journal.entries_of(state_dir, product)
-    changes = [entry for entry in entries if entry["phase"] in ("upgrade", "rollback", "restore")]
+    changes = [entry for entry in entries if entry["phase"] in phases]
     if not changes:
         return {"problem": _await_answer(probe, PATIENCE), "crashes": 0, "accepted_crashes": 0}
     changed_at = changes[-1]["time"]

@@ -16,9 +16,9 @@ __metaclass__ = type
 import os
 
 from .._errors import FleetError  # noqa: F401 (read by type comments)
-from .._host import latest
+from .._host import latest, restart_record
 from .._host.job import Lock, Log
-from .._host.store import read_json
+from .._host.store import make_dir, read_json, write_json
 from .._product_names import product_of
 from .._typing import Any, Callable, Dict, Optional  # noqa: F401
 from . import steps
@@ -116,6 +116,33 @@ class Store(object):
     def write(self, record):
         # type: (Dict[str, Any]) -> None
         self._latest.write(record)
+
+
+class RestartStore(Store):
+    """The files of a restart. It shares only the lock and the log with swaps."""
+
+    def __init__(self, directory, swap_id):
+        # type: (str, str) -> None
+        super(RestartStore, self).__init__(directory, swap_id)
+        self.work_dir = restart_record.directory(directory, swap_id)
+        self.backup_dir = os.path.join(self.work_dir, "swap")
+        self._path = restart_record.swap_path(directory, swap_id)
+
+    def read(self):
+        # type: () -> Dict[str, Any]
+        return read_json(self._path)
+
+    def write(self, record):
+        # type: (Dict[str, Any]) -> None
+        make_dir(os.path.dirname(self._path))
+        write_json(self._path, record)
+
+
+def store_of(directory, swap_id):
+    # type: (str, str) -> Store
+    if restart_record.is_restart(swap_id):
+        return RestartStore(directory, swap_id)
+    return Store(directory, swap_id)
 
 
 class Journal(object):

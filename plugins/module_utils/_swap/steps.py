@@ -40,6 +40,9 @@ MOVE_NEW_FILES_ASIDE = "left"
 # In the reversal of a failed rollback.
 RETURN_FILES = "return_files"
 
+# In a restart.
+TAKE_SNAPSHOT = "take_snapshot"
+
 UNDO = "undo_"
 """The prefix of every step of a rollback."""
 REDO = "redo_"

@@ -55,7 +55,7 @@ class FollowingAction(Action):
     """Polls a module until its work ends, displays the progress, and survives a lost connection."""
 
     module: ClassVar[str]
-    label: ClassVar[str]
+    label: str
     """The label of the progress lines."""
     disconnect_note: ClassVar[str]
     """A lowercase clause that says what happens to the work during a disconnect."""

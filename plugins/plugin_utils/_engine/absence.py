@@ -43,6 +43,8 @@ def is_left_out(fleet: Fleet, node: Facts) -> bool:
 
 def can_stay_out(facts: Facts, direction: str) -> bool:
     """Return whether a node's change takes it out of service in a way that only a controller ends."""
+    if "while_stopped" in facts.get("fleet_hook_files", {}):
+        return True
     return _may_drain(facts) or BY_ROLE[facts["fleet_role"]].can_stay_out(facts, direction)
 
 

@@ -23,7 +23,7 @@ from ...module_utils._verdict import accepted_ids
 from .._inputs.values import target_version
 from .._node.changes import is_over, path_of, read_note
 from .._node.inventory import cluster_of
-from .._node.product import Routine, recorded_change, role_record
+from .._node.product import RUNS_DETACHED, Routine, recorded_change, role_record
 from .._plan.paths import PATHS
 from .._products.registry import BY_ROLE
 from .._records import Facts, Finding, HostVars
@@ -111,6 +111,7 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
         "interrupted": bool(facts.get("fleet_is_interrupted")),
         "hooks_pending": bool(facts.get("fleet_hooks_pending")),
         "unverified": _awaits_verification(facts),
+        "restart_reasons": list(node.get("restart_reasons") or ()),
         "moved": bool(node.get("moved")),
         "name": host,
         "machine": machine_id,
@@ -141,6 +142,8 @@ def footprint(facts: Facts, direction: str = "upgrade") -> list[str]:
     product = BY_ROLE.get(facts.get("fleet_role") or "")
     if not product:
         return lines
+    if direction == "restart":
+        return [*lines, RUNS_DETACHED, *product.restart_footprint(facts)]
     change = recorded_change(facts)
     # A change that cannot be undone is finished instead.
     if direction == "upgrade" or (change and change.get("one_way")):

@@ -148,7 +148,7 @@ def _installed_version(info: Facts) -> str:
 
 def _unhealthy(peer: Peer, direction: str, message: str, remedy: str, kind: str) -> Finding:
     # An unhealthy peer does not block a rollback.
-    severity: Severity = "blocker" if peer["required"] and direction == "upgrade" else "warning"
+    severity: Severity = "blocker" if peer["required"] and direction in ("upgrade", "restart") else "warning"
     return finding("peer-unhealthy", severity, message, remedy, subjects=[peer["name"]], kind=kind)
 
 

@@ -42,7 +42,7 @@ _PROMPTS = {"ask_pass": "--ask-pass", "become_ask_pass": "--ask-become-pass", "a
 _MAY_BE_SECRET = {"ssh_common_args": "--ssh-common-args", "ssh_extra_args": "--ssh-extra-args"}
 
 _REPEATED = re.compile(
-    r"fleet_(accept|backup_host|bandwidth|clients_\w+|cluster|container|hold|instance|verify_level|workers)"
+    r"fleet_(accept|backup_host|bandwidth|clients_\w+|cluster|container|hold|instance|restart_all|verify_level|workers)"
     r"|\w+_(dir|flavour|path|port|service|timeout|wait)"
 )
 _ENGINE_SECRETS = ("fleet_container_variables",)
@@ -84,12 +84,14 @@ class PlaybookCommand:
                 settings.append(_setting(variable, _portable(path)))
         return tuple(settings)
 
-    def entry(self, nodes: Sequence[str], hosts: Sequence[str], hook_settings: Sequence[str]) -> OutOfService:
+    def entry(
+        self, nodes: Sequence[str], hosts: Sequence[str], hook_settings: Sequence[str], playbook: str = "recover"
+    ) -> OutOfService:
         """Return the report's entry for nodes. hosts also has those that can only recover together with them."""
         settings = [*self._settings(), *hook_settings, _setting("fleet_hosts", ",".join(hosts))]
         return {
             "nodes": list(nodes),
-            "command": self._command("recover", settings),
+            "command": self._command(playbook, settings),
             "omitted": list(self.omitted()),
             "inventory": self.inventory,
         }

@@ -17,7 +17,7 @@ from enum import Enum, auto
 
 from ...module_utils._text import plural
 from .._plan.amounts import count_of
-from .._plan.model import FORWARD, RECOVER, release_of
+from .._plan.model import RECOVER, ROLLOUTS, release_of
 from .._plan.skipping import left_out_with
 from .._plan.verdict import names
 from .._records.change import CLUSTER_REFUSED, DEADLINE, Outcome
@@ -69,7 +69,7 @@ class Rollout:
         cluster_of = {node["name"]: node["cluster"] for node in plan["nodes"]}
         skipped = {cluster_of.get(finding["node"]) for finding in plan["findings"] if stops(finding)}
         releases = dict.fromkeys(cluster_of, "")
-        if plan["direction"] == FORWARD:
+        if plan["direction"] in ROLLOUTS:
             releases = {node["name"]: release_of(node["product"], node["to"]) for node in plan["nodes"]}
         return cls(
             direction=plan["direction"],
@@ -98,9 +98,9 @@ class Rollout:
         """Return why no further node may start, or ""."""
         if self.direction == RECOVER:  # its nodes are in trouble already
             return ""
-        if self.direction == FORWARD:  # a rollback may be urgent
+        if self.direction in ROLLOUTS:  # a rollback may be urgent
             if relapsed := _having(states, states, State.RELAPSED):
-                return f"{names(relapsed)} did not stay healthy after the upgrade"
+                return f"{names(relapsed)} did not stay healthy after the {self.direction}"
             not_ready = _having(states, states, State.NOT_READY)
             # A node that is not queued has the new version already, and has failed its verification.
             if unverified := sorted(set(not_ready).difference(self.queue, self.postponed)):
@@ -136,7 +136,7 @@ class Rollout:
         if is_late and not has_started and not is_soaking:  # a run without progress must not look like a pause
             stop_reason = stop_reason or NO_TIME
         refused_member = {}
-        if self.direction == FORWARD:
+        if self.direction in ROLLOUTS:
             refused_member = {self.cluster_of[name]: name for name in _having(states, states, State.NOT_READY)}
         canaries = self._started_canaries(states)
 

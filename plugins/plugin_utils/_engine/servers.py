@@ -8,7 +8,7 @@ _inputs/products.py says what is requested and what is listed. Only requested se
 
 - status and backup take all that are listed. If none is, they take the databases that are in use, and an HAProxy in use
   that a run has changed.
-- recover takes the one with unfinished work.
+- recover and restart take the one with unfinished work. Otherwise restart needs a single one that is listed or in use.
 - A rollback takes the one that a run has changed, and an upgrade the one that its package is for. If the inventory
   lists only another, both could be meant.
 
@@ -90,7 +90,7 @@ def choose(
     if direction in ("status", "backup"):
         return usual
 
-    if direction == "recover":
+    if direction in ("recover", "restart"):
         meant = [server for server in candidates if server["has_work"]]
         evidence = "has unfinished work"
     elif direction == "rollback":
@@ -104,10 +104,12 @@ def choose(
     if not meant:
         if direction == "upgrade" and len(usual) > 1:
             raise ambiguous(usual, "fleet_package does not show which one to upgrade")
+        if direction == "restart" and len(usual) > 1:
+            raise ambiguous(usual, "a run restarts only one server of a host")
         return [any_of(usual, listed)]  # none has anything to undo
 
     rivals = [server for server in candidates if server["product"] in listed]
-    if rivals and meant[0] not in rivals and direction != "recover":
+    if rivals and meant[0] not in rivals and direction not in ("recover", "restart"):
         label = LABELS[meant[0]["product"]]
         raise ambiguous([*meant, *rivals], f"only {label} {evidence}, but the host is not in its group")
     return meant

@@ -75,7 +75,10 @@ def _read_input(result: RunStart, run: RunInfo, hostvars: HostVars, selection: H
         if error := requested(host, hostvars).get("accept_error"):
             raise FleetError(error)
 
-    if direction == "upgrade":
+    run_settings["restart_all"] = _restart_request(run_settings.get("restart_all"), direction)
+    if direction == "restart":
+        run_settings["max_failures"] = run_settings["max_failures"] or "0"
+    if direction in ("upgrade", "restart"):
         run_settings["soak_time"] = soak_seconds(run_settings["soak_time"])
         run_settings["deadline"] = deadline_time(run_settings["deadline"], float(run["started"]))
     else:
@@ -106,7 +109,7 @@ def _read_rollout(run_settings: RunSettings) -> None:
 
 def _runs_to_undo(value: object, direction: str) -> list[str]:
     """Return the ids in fleet_rollback_run."""
-    if value and direction in ("upgrade", "recover"):
+    if value and direction in ("upgrade", "restart", "recover"):
         raise FleetError("fleet_rollback_run is set, but this is no rollback", remedy="run dbfleet.upgrade.rollback")
     if value is None or direction != "rollback":
         return []
@@ -114,6 +117,17 @@ def _runs_to_undo(value: object, direction: str) -> list[str]:
     if not ids:  # an unset variable of a pipeline must not select every node
         raise FleetError("fleet_rollback_run is empty", "a run's id or its report.json")
     return ids
+
+
+def _restart_request(value: object, direction: str) -> str:
+    """Return the name in fleet_restart_all, or "" if it does not apply."""
+    name = str(value or "").strip()
+    if direction != "restart" or name.lower() in ("false", "no", "off", "0"):
+        return ""
+    if name.lower() in ("true", "yes", "on", "1"):  # the second such request would restart nothing
+        remedy = "name the occasion, such as patches-2030-01. Each server is restarted once for each name"
+        raise FleetError(f"fleet_restart_all is {name}", remedy=remedy)
+    return name
 
 
 def _version_to_return_to(value: object, direction: str) -> str:

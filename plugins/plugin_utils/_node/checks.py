@@ -112,8 +112,8 @@ def of_restart(service: Facts, settings: Sequence[str] = (), setting_subjects: S
     if changes:
         message = f"A restart of {service['name']} would apply changes made since its start: {'; '.join(changes)}"
         remedy = (
-            "review them, and undo any that you do not want; then run systemctl daemon-reload, restart the service and"
-            " check it, or add restart-differs to fleet_accept to let an upgrade or rollback apply them"
+            "review them, and undo any that you do not want; then apply them with the playbook"
+            " dbfleet.upgrade.restart, or add restart-differs to fleet_accept to let an upgrade or rollback apply them"
         )
         subjects = [*service["restart"].get("subjects", ()), *setting_subjects]
         findings.append(finding("restart-differs", "blocker", message, remedy, subjects=subjects or None))

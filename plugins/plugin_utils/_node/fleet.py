@@ -17,6 +17,7 @@ from datetime import datetime
 from functools import cached_property
 
 from ...module_utils._errors import FleetError
+from ...module_utils._host import restart_record
 from ...module_utils._product_names import product_of
 from ...module_utils._runtime.layout import Layout
 from .._inputs.accept import ids_for, read_entries
@@ -35,6 +36,7 @@ from .._records.change import (
     LatestUpgrade,
     Outage,
     Outcome,
+    Restart,
     ScheduledWork,
     Service,
     SnapshotPlan,
@@ -61,6 +63,7 @@ from .._versions import is_ahead
 
 STATE_DIR = "/var/lib/dbfleet"
 CLIENTS_PERIOD = 604800
+FOLLOW_FROM_HIDDEN_DATA = ("data-missing", "answers-differ", "jobs-stopped", "service-changed")
 
 
 def new_run_id(now: datetime) -> str:
@@ -214,6 +217,9 @@ class Fleet(Scope):
     one_way_findings = Fact[list[Finding]]([])  # these ask for a full backup, on which their remedy depends
     backup_survey = Fact[BackupSurvey]({})
 
+    restart = Fact[Restart]({})
+    runs_stop_hook = Fact(False)  # the hook while_stopped is due
+
     # Set by stage:
     backup_progress = Fact("")  # of the full backup: due, copied or finished
     full_backup_suffix = Fact("")  # of its name, if the run backs up several servers of a host
@@ -250,11 +256,16 @@ class Fleet(Scope):
 
     @property
     def direction(self) -> str:
-        """The kind of run: upgrade, rollback, recover, status, backup or restore."""
+        """The kind of run: upgrade, restart, rollback, recover, status, backup or restore."""
         run_info: RunInfo | None = self.run.variables.get("fleet_run")
         if not run_info:  # a user's playbook may call a role's detect without starting a run
             return "upgrade"
         return run_info["direction"]
+
+    @property
+    def is_forward(self) -> bool:
+        """Whether the run is a rollout, which may be refused or held. A rollback or a recovery may be urgent."""
+        return self.direction in ("upgrade", "restart")
 
     @property
     def is_dry_run(self) -> bool:
@@ -269,6 +280,8 @@ class Fleet(Scope):
     def target_version(self) -> str:
         """The requested version, or the later one that detection has found. _plan/ahead.py decides on such a node."""
         installed = self.node.get("version") or ""
+        if self.direction == "restart":
+            return installed
         if is_ahead(installed, self.requested_version) and not self.recovery.get("unfinished"):
             return installed
         return self.requested_version
@@ -276,7 +289,10 @@ class Fleet(Scope):
     @property
     def accept(self) -> list[str]:
         """The ids of the blockers that are accepted on this node."""
-        return [id_ for id_ in ids_for(self.accept_entries, [self.host.name]) if id_ not in self.withheld]
+        accepted = [id_ for id_ in ids_for(self.accept_entries, [self.host.name]) if id_ not in self.withheld]
+        if "data-hidden" in accepted and self.restart.get("hides_data"):
+            accepted += FOLLOW_FROM_HIDDEN_DATA
+        return accepted
 
     @property
     def wave(self) -> int:
@@ -336,6 +352,8 @@ class Fleet(Scope):
         return options
 
     def backup_dir_of(self, change: str) -> str:
+        if restart_record.is_restart(change):
+            return restart_record.directory(self.state_dir, change)
         return f"{self.state_dir}/backup/{change}"
 
     def back_up_files(self, paths: Iterable[str], attempt: str | None) -> None:
@@ -378,6 +396,8 @@ class Fleet(Scope):
 
     def is_at_target(self, version: str) -> bool:
         """Return whether a node that runs a version has nothing to upgrade, not even the package's revision."""
+        if self.direction == "restart":
+            return not self.node.get("restart_reasons")
         return version == self.target_version and "revision" not in self.node
 
 

@@ -141,7 +141,7 @@ def _follow(fleet: Fleet, when: str) -> str:
 
 def _report(fleet: Fleet, message: str, blocks: bool) -> str:
     is_repair = fleet.recovery.get("unfinished") or not fleet.state.get("is_sound", True)
-    is_blocker = blocks and fleet.direction == "upgrade" and not is_repair
+    is_blocker = blocks and fleet.is_forward and not is_repair
     fleet.findings = [finding(INTERRUPTED, "blocker" if is_blocker else "warning", message, REMEDY), *fleet.findings]
     fleet.findings_in_plan += 1
     if not is_blocker or INTERRUPTED in fleet.accept:

@@ -84,6 +84,10 @@ class Product(Role[S]):
     """Lists what a change installs, edits, starts or leaves besides the package, given the facts after preflight."""
     rollback_footprint: Callable[[Facts], Iterable[str]] | None = None
     """The same for the rollback of recorded_change(), if that differs."""
+    restart_footprint: Callable[[Facts], Iterable[str]] = lambda _facts: ()
+    """The same for a restart."""
+    restarts: bool = False
+    """Whether its role has the entry points baseline and restart."""
     idle_footprint: Callable[[Facts], Iterable[str]] = lambda _facts: ()
     """The same for a node that keeps its version, and may have work left from an earlier run."""
     can_stay_out: Callable[[Facts, str], bool] = lambda _facts, _direction: False
@@ -153,6 +157,11 @@ class Routine(str):
     """
 
 
+RUNS_DETACHED = Routine(
+    "Runs the change as a detached process, with temporary drop-ins in /run/systemd; a slow start adds one to /etc/systemd"
+)
+
+
 def if_rolled_back(lines: Iterable[str], loses_writes: bool = False) -> Iterator[str]:
     """Reword the side effects of a rollback for the plan of an upgrade, which is rolled back if it fails."""
     for line in lines:
@@ -191,9 +200,7 @@ def swap_footprint(facts: Facts) -> Iterator[str]:
         yield from _container_footprint(facts["fleet_runtime"], has_target=bool(packages.get("new")))
         return
     installation: InstallInfo = facts.get("fleet_installation") or {}
-    yield Routine(
-        "Runs the change as a detached process, with temporary drop-ins in /run/systemd; a slow start adds one to /etc/systemd"
-    )
+    yield RUNS_DETACHED
     for path in installation.get("kept", ()):
         yield Routine(f"Keeps {path} in place of the package's")
     if installation.get("noexec"):

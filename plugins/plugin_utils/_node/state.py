@@ -6,7 +6,7 @@
 
 Every state but consistent and unfinished gets a finding. It is a warning if this run resolves the state. Otherwise it
 is an error if the state is not sound, or if the run is a rollback and would leave the state's change to be undone; else
-it is a warning. The exception is a package that was replaced under its running server, which stops only an upgrade.
+it is a warning. The exception is a package that was replaced under its running server, which stops no rollback.
 With an error, findings that are only symptoms are dropped; for a foreign server, all other findings are.
 Nothing here calls a module: all rests on detection.
 """
@@ -214,7 +214,7 @@ def with_state(findings: list[Finding], state: NodeState, direction: str) -> lis
 def _stops(state: NodeState, direction: str) -> bool:
     """Return whether a state refuses a run that does not resolve it."""
     if state["name"] == "replaced":  # a rollback installs its own package, whichever has replaced the running one
-        return direction == "upgrade"
+        return direction in ("upgrade", "restart")
     if not state["is_sound"]:
         return True
     # The rollback of a conversion needs a single history.

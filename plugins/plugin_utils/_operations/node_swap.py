@@ -27,6 +27,7 @@ STEPS = {
     "service": "restoring the service's unit and ownership",
     "reload": "reloading the service manager",
     "snapshot": "preparing the snapshot",
+    "take_snapshot": "completing the snapshot",
     "restore": "finishing an interrupted restore",
     "undo_restore": "restoring the snapshot",
     "stop": "stopping the service",
@@ -53,6 +54,8 @@ STEPS = {
 OUTCOMES = {
     "swapped": "the new version serves",
     "restored": "the old version serves again",
+    "stopped": "the server is stopped",
+    "restarted": "the server runs again",
     "failed": "failed",
 }
 
@@ -60,13 +63,15 @@ OUTCOMES = {
 class SwapAction(FollowingAction):
     module = "dbfleet.upgrade.node_swap"
     label = "version change"
-    disconnect_note = "a version change that has begun continues by itself"
+    disconnect_note = "a change that has begun continues by itself"
 
     def _run(self) -> Result:
         """Return the swap's result, with the seconds for which the node could not be reached."""
         arguments = dict(self.task.args)
         self._arguments = arguments
-        if self.task.check_mode or arguments.get("state") == "prepared":  # no swap to follow
+        if arguments.get("state") in ("stopped", "restarted"):
+            self.label = "restart"
+        if self.task.check_mode or arguments.get("state") in ("prepared", "cleared"):  # no swap to follow
             return self._call(self.module, arguments)
         arguments.setdefault("run", uuid.uuid4().hex)
         total = None if arguments.get("timeout") is None else int(arguments["timeout"])
@@ -116,7 +121,7 @@ class SwapAction(FollowingAction):
     def _timed_out(self, result: Result) -> Result:
         step = STEPS.get(result.get("step", ""), "an unknown step")
         message = (
-            f"The version change has not finished after {self._deadline.describe()}; current step: {step}. It continues on the node. "
+            f"The {self.label} has not finished after {self._deadline.describe()}; current step: {step}. It continues on the node. "
             "What to do: call again with the same id and state to keep waiting."
         )
         return dict(result, failed=True, msg=message)

@@ -36,7 +36,10 @@ VERDICTS = (GO, REFUSED, NOTHING)
 FORWARD = "upgrade"
 RECOVER = "recover"  # undoes an interrupted change
 ROLLBACK = "rollback"  # also undoes the last finished change
-DIRECTIONS = (FORWARD, RECOVER, ROLLBACK)
+RESTART = "restart"  # keeps the version
+DIRECTIONS = (FORWARD, RECOVER, ROLLBACK, RESTART)
+ROLLOUTS = (FORWARD, RESTART)
+"""The directions that have canaries, and are refused as a whole. The others may be urgent."""
 
 # The value of a node's hold if fleet_hold applies and the package is not held yet.
 HOLD_DUE = "due"
@@ -230,6 +233,7 @@ class Node:
     is_rolled_back: bool = False  # as far as this rollback asks for
     latest_upgrade: LatestUpgrade | None = None
     has_outside_peers: bool = False  # its cluster has members that are not selected
+    restart_reasons: tuple[str, ...] = ()
 
     @property
     def has_work_left(self) -> bool:
@@ -298,6 +302,7 @@ def read_node(entry: Any) -> Node:
         is_rolled_back=data.flag("rolled_back", default=False),
         latest_upgrade=_read_latest_upgrade(data.part("latest_upgrade")),
         has_outside_peers=data.flag("has_outside_peers", default=False),
+        restart_reasons=tuple(data.texts("restart_reasons")),
         reachable=data.flag("reachable"),
         reason=data.text("reason"),
     )
@@ -339,7 +344,7 @@ def read_options(entry: Any) -> Options:
     """Read the options and apply their defaults."""
     data = Reader(entry, "The plan's options")
     direction = data.one_of("direction", DIRECTIONS) if "direction" in entry else FORWARD
-    has_default_canaries = direction == FORWARD and entry.get("canary") is None
+    has_default_canaries = direction in ROLLOUTS and entry.get("canary") is None
     return Options(
         direction=direction,
         path=data.text("path"),

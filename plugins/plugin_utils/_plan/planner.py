@@ -20,6 +20,8 @@ from datetime import datetime, timezone
 from typing import Any, NamedTuple
 
 from ...module_utils._container.reference import NOT_PULLED
+from ...module_utils._host import restart_record
+from ...module_utils._product_names import product_of
 from ...module_utils._release import number, revision_tag
 from .._versions import revisions_of
 from .ahead import keep_later_versions
@@ -38,7 +40,9 @@ from .model import (
     NOTHING,
     RECOVER,
     REFUSED,
+    RESTART,
     ROLLBACK,
+    ROLLOUTS,
     UPGRADE,
     Finding,
     Hook,
@@ -153,6 +157,8 @@ def _plan_node(node: Node, options: Options, paths: Sequence[Path]) -> _NodePlan
     """Plan a node without regard to the others."""
     if not node.reachable:
         return _plan_unreachable(node, options)
+    if options.direction == RESTART:
+        return _NodePlan(_plan_restart(node, options))
     if options.direction != FORWARD:
         return _NodePlan(plan_rollback(node, options))
     if node.moved:
@@ -168,6 +174,20 @@ def _plan_node(node: Node, options: Options, paths: Sequence[Path]) -> _NodePlan
     if node.revision:
         return _plan_revision(node, options, paths)
     return _NodePlan(plan_entry(node, options, NOTHING, f"It already runs {node.target_version}"))
+
+
+def _plan_restart(node: Node, options: Options) -> PlannedNode:
+    if node.restart_reasons:
+        return replace(
+            plan_entry(node, options, UPGRADE, ". ".join(node.restart_reasons)),
+            backup_id=restart_record.change_id(product_of(node.role)),
+            footprint=node.footprint,
+            routine_footprint=node.routine_footprint,
+        )
+    for finding in node.findings:
+        if finding.stops:  # so it is not known that the node needs no restart
+            return plan_entry(node, options, REFUSED, finding.message)
+    return plan_entry(node, options, NOTHING, "It needs no restart")
 
 
 def _resolve(node: Node, options: Options, paths: Sequence[Path]) -> Path | Nothing | Refusal:
@@ -190,7 +210,7 @@ def _selected_path(node: Node, options: Options) -> str:
 def _plan_unreachable(node: Node, options: Options) -> _NodePlan:
     cause = node.reason.rstrip(".") or "no reason was given"
     remedy = "Restore the connection, or exclude the node with --limit"
-    if options.direction == FORWARD and options.skip_refused == "0":
+    if options.direction in ROLLOUTS and options.skip_refused == "0":
         remedy += ". To continue without it, even in its own cluster, add node-unreachable to fleet_accept"
     blocker = Finding(
         node.name, "node-unreachable", "blocker", f"The node cannot be reached: {cause}", remedy, subjects=()
@@ -274,14 +294,16 @@ def _notes(
     paths: Sequence[Path],
 ) -> tuple[str, ...]:
     notes: list[str] = []
-    if options.direction == FORWARD:
+    if options.direction in ROLLOUTS:
         notes += _path_notes(planned, paths)
         if unfinished := [node.name for node in nodes if node.has_work_left]:
             notes.append(f"An earlier run has left work to finish on {names(unfinished)}.")
-    if options.direction != RECOVER:
+    if options.direction not in (RECOVER, RESTART):
         notes += unknowns(planned, findings, paths)
     notes += _hook_notes(planned, {node.name for node in nodes if node.has_pending_hooks})
-    if options.max_failures:
+    if options.direction == RESTART and options.max_failures == "0":
+        notes.append("The first failure holds the remaining nodes.")
+    elif options.max_failures:
         notes.append(f"No further wave starts once more than {options.max_failures} of this run's nodes have failed.")
     if options.rollback_run:
         notes.append(

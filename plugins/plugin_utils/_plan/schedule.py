@@ -30,6 +30,7 @@ from .model import (
     NOTHING,
     REFUSED,
     ROLLBACK,
+    ROLLOUTS,
     UPGRADE,
     Finding,
     Node,
@@ -103,7 +104,7 @@ def schedule(
     """
     clusters = _members_in_order(planned, nodes)
     changing = {node.name: _release(node, options) for node in planned if node.state == UPGRADE}
-    interrupted = {node.name for node in nodes if node.is_interrupted and options.direction == FORWARD}
+    interrupted = {node.name for node in nodes if node.is_interrupted and options.direction in ROLLOUTS}
     queues = [_turns(members, changing, together, interrupted, options.saved_canaries) for members in clusters.values()]
     finished = _finished(planned, nodes, options)
     progress = None
@@ -127,7 +128,7 @@ def schedule(
 
 
 def _release(node: PlannedNode, options: Options) -> str:
-    if options.direction != FORWARD or options.pools_progress:
+    if options.direction not in ROLLOUTS or options.pools_progress:
         return ""
     return release_of(node.product, node.to_version)
 
@@ -173,7 +174,7 @@ def _progress(
     finished: Sequence[PlannedNode], nodes: Sequence[Node], options: Options, clusters: Sequence[str]
 ) -> Progress:
     """Return the clusters that go first and last in a rollout that spans runs."""
-    if options.direction != FORWARD:
+    if options.direction not in ROLLOUTS:
         return Progress(begun=(), deferred=())
     positions = {cluster: position for position, cluster in enumerate(clusters)}
     proven = {node.to_version for node in finished}

@@ -17,7 +17,7 @@ from ...module_utils._evidence import RELAPSED, ROLLOUT_BLOCKERS
 from .._records.change import CLUSTER_REFUSED
 from .._versions import same
 from .amounts import count_of
-from .model import FORWARD, REFUSED, UPGRADE, Finding, Node, Options, PlannedNode
+from .model import REFUSED, ROLLOUTS, UPGRADE, Finding, Node, Options, PlannedNode
 
 CRASHED = "crashed"
 """The kind of a relapse after which the server runs again."""
@@ -63,7 +63,7 @@ def can_skip(planned: Sequence[PlannedNode], findings: Sequence[Finding], option
 
 def skip_refused(planned: Sequence[PlannedNode], findings: Sequence[Finding], options: Options) -> list[PlannedNode]:
     """Mark the stopped nodes and the rest of their clusters as refused, if the upgrade may go on without them."""
-    if options.direction != FORWARD or not can_skip(planned, findings, options):
+    if options.direction not in ROLLOUTS or not can_skip(planned, findings, options):
         return list(planned)
     reasons = {finding.node: finding.message for finding in reversed(findings) if finding.stops}
     refused_member = {node.cluster: node.name for node in planned if node.name in reasons}

@@ -22,6 +22,7 @@ from .model import (
     HOLD_DUE,
     NOTHING,
     REFUSED,
+    RESTART,
     UPGRADE,
     Finding,
     Package,
@@ -128,6 +129,8 @@ def _findings_by_title(plan: Plan) -> dict[str, list[Finding]]:
 
 def _title(plan: Plan) -> str:
     """Return a line such as "Plan: upgrade to 1.4.3, package influxdb 1.4.3"."""
+    if plan.direction == RESTART:
+        return "Plan: restart"
     if plan.direction == FORWARD:
         operation = "move" if any(node.moves for node in plan.nodes) else "upgrade"
         # An unreachable node has not selected a package.
@@ -210,6 +213,8 @@ def _cells(node: PlannedNode, direction: str, waves: str = "") -> tuple[str, ...
 def _state_label(node: PlannedNode, direction: str) -> str:
     if node.state != UPGRADE:
         return node.state
+    if direction == RESTART:
+        return "restart"
     if direction == FORWARD:
         return "move" if node.moves else "upgrade"
     return "finish" if node.one_way else "roll back"

@@ -27,6 +27,8 @@ from .model import (
     LATER,
     NOTHING,
     REFUSED,
+    RESTART,
+    ROLLOUTS,
     UPGRADE,
     Finding,
     Options,
@@ -50,7 +52,7 @@ def decide(planned: Sequence[PlannedNode], findings: Sequence[Finding], options:
     stopping = [finding for finding in findings if finding.stops]
     are_all_refused = all(node.state == REFUSED for node in planned)
     can_go_on = not are_all_refused and can_skip(planned, findings, options)
-    if stopping and options.direction == FORWARD and not can_go_on:
+    if stopping and options.direction in ROLLOUTS and not can_go_on:
         hosts = names(finding.node for finding in stopping)
         ids = ", ".join(sorted({finding.id for finding in stopping}))
         return Decision(REFUSED, f"Preflight failed on {hosts} ({ids}).")
@@ -68,7 +70,7 @@ def _why_all_refused(planned: Sequence[PlannedNode], findings: Sequence[Finding]
     if len(unreachable) == len(planned):
         return "None of the nodes can be reached."
     first = planned[0]
-    operation = "upgraded" if options.direction == FORWARD else "rolled back"
+    operation = {FORWARD: "upgraded", RESTART: "restarted"}.get(options.direction, "rolled back")
     return f"None of the nodes can be {operation}: {first.reason.rstrip('.')} ({first.name})."
 
 
@@ -76,6 +78,8 @@ def _why_nothing_to_do(planned: Sequence[PlannedNode], options: Options) -> str:
     unchanged = [node for node in planned if node.state == NOTHING]
     if any(node.moves for node in unchanged):
         return f"The data of {names(node.name for node in unchanged)} was already migrated."
+    if options.direction == RESTART:
+        return f"No restart is needed on {names(node.name for node in unchanged)}."
     if options.direction == FORWARD:
         if count_of(options.skip_refused, len(planned)) and len(unchanged) < len(planned):
             return f"Every node that is not left out already runs {target_versions(unchanged)}."
@@ -88,7 +92,10 @@ def _describe_run(planned: Sequence[PlannedNode], options: Options) -> str:
     changing = [node for node in planned if node.state == UPGRADE]
     nodes = plural(len(changing), "node")
     waves = plural(max(node.wave for node in changing), "wave")
-    sentence = f"{nodes} to {_operation(changing, options)} to {target_versions(changing)} in {waves}"
+    if options.direction == RESTART:
+        sentence = f"{nodes} to be restarted in {waves}"
+    else:
+        sentence = f"{nodes} to {_operation(changing, options)} to {target_versions(changing)} in {waves}"
     left_out = [node for node in planned if node.state in (LATER, REFUSED)]
     if left_out:
         sentence += f"; {len(left_out)} left for another run"

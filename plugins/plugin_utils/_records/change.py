@@ -101,6 +101,18 @@ class Swap(ModuleResult, total=False):
     disconnected: float  # the seconds in which the controller could not reach the node
 
 
+class Restart(TypedDict, total=False):
+    """fleet_restart: what preflight has decided about a restart, and how its hook has ended."""
+
+    is_unfinished: bool  # an earlier run has begun it
+    announced: list[Facts]  # the differences that it is to make
+    is_stale: bool  # the running process lacks a change on disk
+    hides_data: bool  # the server is to get other directories
+    requests: list[str]  # the values of fleet_restart_all that the node has had its restart for
+    hook: str  # due, done, or "" if its latest restart had none
+    hook_error: str
+
+
 class HealthOptions(TypedDict, total=False):
     """fleet_health_options: options of node_health_info."""
 
@@ -173,6 +185,9 @@ class Service(ModuleResult, total=False):
     not_checked: list[str]
     awaiting_run: list[str]
     change_subjects: list[str]
+    reasons: list[str]  # for a restart
+    is_complete: bool  # nothing was left out of those
+    problem: str  # of a test start
 
 
 class ScheduledWork(TypedDict, total=False):

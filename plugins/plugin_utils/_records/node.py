@@ -119,6 +119,7 @@ class NodeSummary(TypedDict, total=False):
     compared_with_cluster: bool  # the data is compared after the cluster's last node
     stages_rollback: bool  # a requested rollback runs the entry point stage_rollback first
     target_version: str  # on a path that moves data, the destination's version
+    restart_reasons: list[str]  # set by the preflight of a restart
     moved: bool  # all data has been moved
 
 

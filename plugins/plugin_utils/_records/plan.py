@@ -59,6 +59,7 @@ class PlannerNode(TypedDict, total=False):
     failed_phase: str
     upgraded: bool  # an earlier run has brought it to its target
     interrupted: bool  # an earlier run has only begun that
+    restart_reasons: list[str]
     hooks_pending: bool
     unverified: bool
 

@@ -19,7 +19,7 @@ class RunInfo(TypedDict, total=False):
     id: str
     started: float
     path: str  # a role, or auto
-    direction: str  # upgrade, rollback, recover or status
+    direction: str  # upgrade, restart, rollback, recover or status
     check: bool  # check mode
     undoes: list[str]  # the ids in fleet_rollback_run
     returns_to: str  # fleet_rollback_version
@@ -50,6 +50,7 @@ class RunSettings(TypedDict, total=False):
     skip_refused: str
     rollback_run: list[str]
     rollback_version: str
+    restart_all: str
     slice: str
     plan: str  # an approved plan: its file, or "artifact"
     plan_only: bool | str

@@ -47,6 +47,7 @@ _AFTER_CONVERSION = (
     " dbfleet.upgrade.cleanup frees the disk space, and removes a full backup in the state directory."
 )
 _AFTER_ROLLBACK = NOTHING + "The backups stay on the nodes, and the same upgrade can be run again."
+_AFTER_RESTART = NOTHING + "The same command restarts no node again."
 _AFTER_MIGRATION = NOTHING + "The source keeps its data until you remove it."
 
 UPDATE_OWNERS = f"{TITLE}, as listed at the end of this report."
@@ -104,7 +105,7 @@ def _entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRepor
 
     run_steps = _run_steps(run, plan, nodes)
     has_upgraded = run_steps in ([_AFTER_UPGRADE], [_AFTER_ONE_WAY], [_AFTER_CONVERSION])
-    warning = disk_warning(nodes)
+    warning = "" if status.is_restart(plan) else disk_warning(nodes)  # a restart removes its snapshot
     if warning and run_steps in ([_AFTER_UPGRADE], [_AFTER_ROLLBACK]):
         run_steps = []
     if has_upgraded:
@@ -172,6 +173,8 @@ def _run_steps(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRep
         ]
     if not all(node["status"] in status.GOOD for node in nodes):
         return []
+    if status.is_restart(plan):
+        return [_AFTER_RESTART]
     if any(node["moves"] for node in nodes):
         return [_AFTER_MIGRATION]
     if status.is_rollback(plan):
@@ -227,6 +230,8 @@ def _node_entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[Node
     entries: dict[tuple[str, ...], Advice] = {}
     for node in nodes:
         steps_for = _STEPS_BY_STATUS.get(node["status"])
+        if status.is_restart(plan) and node["status"] in _AFTER_A_STOP and node["phase"] != "always":
+            steps_for = _unfinished_restart
         if steps_for is None or _is_covered(node, run, plan):
             continue
         steps = steps_for(node, context)
@@ -345,6 +350,17 @@ def _failed(node: NodeReport, context: _Context) -> list[str]:
     return [first_step, _backup_location(node, context), f"Fix the cause. {AGAIN}"]
 
 
+def _unfinished_restart(node: NodeReport, context: _Context) -> list[str]:
+    """Return the steps after a restart that has not succeeded. It has no backup and no rollback."""
+    if node["status"] in ("unreachable", "unknown"):
+        return ["Restore the connection to the node.", AGAIN]
+    if not status.was_changed(node):
+        return ["Not restarted. Fix the cause.", AGAIN]
+    if node["phase"] == "while_stopped":
+        return [f"The server is in service. Fix the hook and run {SAME_PLAYBOOK}, which repeats the restart with it."]
+    return [f"Check first whether it serves. {_FIND_CAUSE}", *_remedies(node["findings"]), AGAIN]
+
+
 def _relapsed(node: NodeReport, context: _Context) -> list[str]:
     if rejections := _remedies([finding for finding in node["findings"] if finding["id"] == REJECTED]):
         steps = ["Its version has changed, and it has been left as it is.", *rejections, AGAIN]
@@ -449,6 +465,7 @@ def _waiting(node: NodeReport, context: _Context) -> list[str]:
     return [f"{fmt.clause(node['reason'])}.", AGAIN]
 
 
+_AFTER_A_STOP = ("failed", "relapsed", "unreachable", "unknown", "unverified")
 _STEPS_BY_STATUS: dict[str, Callable[[NodeReport, _Context], list[str]]] = {
     "rollback_failed": _rollback_failed,
     "failed": _failed,

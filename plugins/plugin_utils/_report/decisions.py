@@ -113,7 +113,7 @@ def _needs_new_plan(report: Report) -> bool:
 def _skippable_nodes(report: Report) -> int:
     """Return the number of refused nodes if they hold up the upgrade of other clusters, and otherwise 0."""
     plan = report["plan"]
-    if not plan or plan["direction"] != "upgrade":
+    if not plan or plan["direction"] not in ("upgrade", "restart"):
         return 0
     if set(ROLLOUT_BLOCKERS).intersection(_stopping_findings(report, "blocker")):  # never left out
         return 0

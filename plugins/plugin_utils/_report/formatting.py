@@ -31,7 +31,12 @@ from .records import (
 FEW = 3
 MANY = 10
 
-TITLES = {"upgrade": "Upgrade report", "recover": "Recovery report", "rollback": "Rollback report"}
+TITLES = {
+    "upgrade": "Upgrade report",
+    "recover": "Recovery report",
+    "rollback": "Rollback report",
+    "restart": "Restart report",
+}
 
 
 class _Style(NamedTuple):

@@ -24,6 +24,7 @@ from .sections import Sections
 from .status import (
     FAILURES,
     is_provisional,
+    is_restart,
     is_rollback,
 )
 from .swap_chart import swap_steps
@@ -268,6 +269,8 @@ def _action(node: PlanEntryReport, plan: PlanReport) -> str:
         return _ACTIONS.get(node["state"], node["state"] or "–")
     if is_rollback(plan):
         return "finish" if node["one_way"] else "roll back"
+    if is_restart(plan):
+        return "restart"
     return "move" if node["moves"] else "upgrade"
 
 

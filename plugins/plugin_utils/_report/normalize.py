@@ -21,9 +21,22 @@ from .sanitize import without_secrets
 
 Reader = Callable[[Any], Any]
 
-PHASES = ("detect", "preflight", "stage", "backup", "upgrade", "verify", "copy", "compare", "finish", "rollback")
-HOOKS = ("before_node", "after_node", "on_failure", "always")
-DIRECTIONS = ("upgrade", "recover", "rollback")
+PHASES = (
+    "detect",
+    "preflight",
+    "stage",
+    "backup",
+    "baseline",
+    "upgrade",
+    "restart",
+    "verify",
+    "copy",
+    "compare",
+    "finish",
+    "rollback",
+)
+HOOKS = ("before_node", "while_stopped", "after_node", "on_failure", "always")
+DIRECTIONS = ("upgrade", "recover", "rollback", "restart")
 
 
 def direction(value: Any) -> str:

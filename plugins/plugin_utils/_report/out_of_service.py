@@ -37,6 +37,8 @@ def lead(entry: OutOfService, is_ahead: bool = False) -> str:
     names = fmt.hosts(entry["nodes"], fmt.MANY)
     if is_ahead:
         text = f"If this run is interrupted, {names} may stay out of service. Then retry, or run"
+    elif "dbfleet.upgrade.restart " in entry["command"]:
+        text = f"Unless a run is still active, finish the restart of {names}. Retry, or run"
     else:
         text = (
             f"Unless a run is still active, a retry returns {names} to service."

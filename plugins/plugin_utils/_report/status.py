@@ -44,7 +44,7 @@ FAILURES = tuple(status for status in BAD if status != "held")
 NOT_STARTED = ("refused", "held", "planned", "later")
 
 # A node that entered one of these phases counts as changed.
-_CHANGING_PHASES = ("upgrade", "verify", "rollback")
+_CHANGING_PHASES = ("upgrade", "restart", "verify", "rollback")
 
 
 class Result(NamedTuple):
@@ -62,7 +62,11 @@ def is_dry(run: RunDetails) -> bool:
 
 def is_rollback(plan: PlanReport | None) -> bool:
     """Return whether the run is a rollback or recovery. A run without a plan counts as an upgrade."""
-    return plan is not None and plan["direction"] != "upgrade"
+    return plan is not None and plan["direction"] in ("rollback", "recover")
+
+
+def is_restart(plan: PlanReport | None) -> bool:
+    return plan is not None and plan["direction"] == "restart"
 
 
 def is_refused(plan: PlanReport | None) -> bool:

@@ -14,7 +14,7 @@ from ...module_utils._text import plural
 from . import comparisons
 from . import formatting as fmt
 from .records import NodeReport, PlanEntryReport, PlanReport, Report, RunReport
-from .status import is_fully_verified, is_rollback, started_waves, stops, was_changed
+from .status import is_fully_verified, is_restart, is_rollback, started_waves, stops, was_changed
 
 
 class Tile(NamedTuple):
@@ -57,6 +57,8 @@ def _nodes_to_change(plan: PlanReport) -> list[PlanEntryReport]:
 
 def _planned_tile(plan: PlanReport) -> Tile:
     term = "To roll back" if is_rollback(plan) else "To upgrade"
+    if is_restart(plan):
+        term = "To restart"
     share = f"{len(_nodes_to_change(plan))} of {len(plan['nodes'])}"
     return Tile(term, share, f"{plural(len(plan['waves']), 'wave')} planned")
 
@@ -76,6 +78,8 @@ def _disk_tile(plan: PlanReport) -> Tile:
 
 
 def _action(report: Report) -> str:
+    if is_restart(report["plan"]):
+        return "restarted"
     return "rolled back" if is_rollback(report["plan"]) else "upgraded"
 
 

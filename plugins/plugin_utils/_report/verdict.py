@@ -131,6 +131,8 @@ def _tolerates(node: NodeReport, finding_id: str) -> bool:
 def _result(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> str:
     if status.is_provisional(plan, nodes):
         return f"The state of {_names(nodes)} is unknown{_because(nodes[0]['reason'])}"
+    if run["unfinished"] and status.is_restart(plan):
+        return f"The run has not finished: {'; '.join([_restarts(run, nodes), *_failure_clauses(nodes, False)])}."
     if run["unfinished"]:
         return _unfinished(nodes, status.is_rollback(plan))
     if not any(status.may_have_changed(node) for node in nodes):
@@ -142,6 +144,10 @@ def _result(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> str:
     if not nodes:
         return "No node was selected: nothing was changed or verified."
 
+    if status.is_restart(plan):
+        if is_ok(run, plan, nodes):
+            return f"{_restarts(run, nodes)}."
+        return _failure(_restarts(run, nodes), nodes, is_rollback=False)
     is_rollback = status.is_rollback(plan)
     if status.is_dry(run) and not _with_status(nodes, "done"):
         preview = _preview(run, nodes, is_rollback)
@@ -319,6 +325,30 @@ def _claim(node: NodeReport) -> str:
         return "restored" if comparison["method"] == RESTORED else "verified"
     claim = depth(comparison) if node["data"] == "same" else node["data"]
     return claim if claim in _DATA_CLAIMS else "other"
+
+
+def _restarts(run: RunDetails, nodes: Nodes) -> str:
+    """Say what a run of the playbook restart has done or would do, without a full stop."""
+    done = _with_status(nodes, "done")
+    planned = _with_status(nodes, "planned")
+    unchanged = _with_status(nodes, "nothing")
+    postponed = _with_status(nodes, "later")
+    clauses = []
+    if done:
+        clauses.append(f"{_fraction(done, nodes)} {_Phrase('was', 'were').of(done)} restarted{_verification(done)}")
+    if planned:
+        verb = "would be restarted" if status.is_dry(run) else "not started"
+        clauses.append(f"{_fraction(planned, nodes)} {verb}")
+    if not done and not planned:
+        clauses.append("No restart was completed" if _with_status(nodes, *status.BAD) else "No node was restarted")
+    if unchanged:
+        clauses.append(f"{_names(unchanged)} {_Phrase('needs', 'need').of(unchanged)} no restart")
+    if postponed:
+        clauses.append(f"{plural(len(postponed), 'node')} {_IS.of(postponed)} postponed{_by_deadline(postponed)}")
+    text = "; ".join(clauses)
+    if status.is_dry(run):
+        return f"{'Check mode' if run['check'] else 'Plan only'}: {text}"
+    return text
 
 
 # A dry run.

@@ -140,6 +140,16 @@ argument_specs:
     short_description: Back up the configuration, and record members, _security and disk formats
     description: Changes only the state directory. Fails if the cluster is unhealthy.
     options: *options
+  baseline:
+    author: dbfleet contributors
+    short_description: Record the state that a restart is compared with
+    description: Fails before the stop if the server would not start with its configuration.
+    options: *options
+  restart:
+    author: dbfleet contributors
+    short_description: Restart the server, with the hook while_stopped
+    description: Sets C(fleet_swap). Fails if the hook has changed the version.
+    options: *options
   upgrade:
     author: dbfleet contributors
     short_description: Upgrade the node, and keep a cluster member in maintenance mode until it has caught up

@@ -44,8 +44,10 @@ fleet_cluster_members: []
 fleet_slice: ""
 fleet_soak_time: 0
 fleet_deadline: ""
+fleet_restart_all: ""
 fleet_hook_preflight: ""
 fleet_hook_before_node: ""
+fleet_hook_while_stopped: ""
 fleet_hook_after_node: ""
 fleet_hook_on_failure: ""
 fleet_hook_always: ""

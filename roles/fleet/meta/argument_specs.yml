@@ -10,7 +10,7 @@ argument_specs:
         description:
           - Set by the playbook. V(recover) undoes an interrupted change and releases its locks. V(rollback) undoes the last upgrade.
         type: str
-        choices: [upgrade, recover, rollback, status, backup, restore]
+        choices: [upgrade, restart, recover, rollback, status, backup, restore]
         default: upgrade
       fleet_path:
         description: The role that upgrades the nodes, or C(auto) to choose it by what is installed. Set by the playbook.
@@ -329,6 +329,11 @@ argument_specs:
           - The run ends earlier if its next soak time would last beyond the deadline.
         type: raw
         default: ""
+      fleet_restart_all:
+        description:
+          - Makes the playbook C(restart) restart every server, once for each value. Name the occasion, such as V(patches-2030-01).
+        type: str
+        default: ""
       fleet_hook_preflight:
         description:
           - Task file to run after a node's preflight checks, also in check mode. It can add findings to C(fleet_hook_findings).
@@ -344,6 +349,12 @@ argument_specs:
           - Task file to run before a node is changed. If it fails, the node is not changed.
           - In this and the later hooks, C(pause) and C(run_once) can run several times in a wave, once for each set of nodes that reaches the hook together.
             If a task with C(run_once) or C(any_errors_fatal) fails, all later nodes fail too.
+        type: str
+        default: ""
+      fleet_hook_while_stopped:
+        description:
+          - Task file that the playbook C(restart) runs while a server is out of service and stopped. It may reboot the host.
+          - If it fails, the server returns to service, the node fails, and the next run repeats the restart with the hook.
         type: str
         default: ""
       fleet_hook_after_node:

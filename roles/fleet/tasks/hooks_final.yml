@@ -1,8 +1,8 @@
 ---
-# In an upgrade, this hook has already run as part of the verification.
+# In an upgrade or a restart, this hook has already run as part of the verification.
 - name: Run the after_node hook
   ansible.builtin.include_tasks: hook.yml
-  when: fleet_hook_files.after_node is defined and __fleet_succeeded and not (__fleet_upgrades and fleet_entered)
+  when: fleet_hook_files.after_node is defined and __fleet_succeeded and not (__fleet_is_forward and fleet_entered)
   vars:
     fleet_hook: after_node
 

@@ -5,9 +5,10 @@ __fleet_controller: "{{ hostvars['localhost'].inventory_hostname }}"
 __fleet_run: "{{ hostvars['localhost'].fleet_run
   | mandatory('This entry point cannot run alone. Run a whole playbook, such as dbfleet.upgrade.fleet, without --start-at-task.') }}"
 __fleet_upgrades: "{{ __fleet_run.direction == 'upgrade' }}"
+__fleet_is_forward: "{{ __fleet_run.direction in ['upgrade', 'restart'] }}"
 __fleet_backs_up: "{{ (fleet_backup_dir not in ['', none] or fleet_one_way_findings | length > 0) and __fleet_upgrades }}"
 __fleet_started: "{{ fleet_outcome.phase | default('') != 'gate' }}"
-__fleet_is_upgrading: "{{ __fleet_upgrades and __fleet_started and 'before_node' not in fleet_hooks_failed and not fleet_failure }}"
+__fleet_is_upgrading: "{{ __fleet_is_forward and __fleet_started and 'before_node' not in fleet_hooks_failed and not fleet_failure }}"
 __fleet_succeeded: "{{ fleet_outcome.status | default('') in ['done', 'nothing', 'waiting'] }}"
 
 # plugins/plugin_utils/_batches keeps these files on the controller.

@@ -185,6 +185,16 @@ argument_specs:
     description:
       - Writes only to the state directory. Sets C(fleet_backup).
     options: *options
+  baseline:
+    author: dbfleet contributors
+    short_description: Record the state that a restart is compared with
+    description: Fails before the stop if the server would not start with its configuration.
+    options: *options
+  restart:
+    author: dbfleet contributors
+    short_description: Restart the server, with the hook while_stopped
+    description: Sets C(fleet_swap). Fails if the hook has changed the version.
+    options: *options
   upgrade:
     author: dbfleet contributors
     short_description: Change the version in one operation on the node

@@ -26,12 +26,11 @@ from ..._runtime.current import runtime
 from ..._runtime.host import Launcher, Limits
 from ..._runtime.launcher import ImageLauncher
 from ..._typing import Any, Iterator  # noqa: F401
-from ..config import ini, live_file
+from ..config import erlang, ini, live_file
 
 MEMORY_LIMIT = 1 << 30
 DATA = "data"
 """The clone's name in the server's directory."""
-INHERITED = ("BINDIR", "ROOTDIR", "EMU", "PROGNAME", "PATH", "LD_LIBRARY_PATH")
 STORAGE_SECTIONS = ("mem3", "couchdb_engines")
 # One scheduler that does not spin. Without +Q, the table of ports grows with the limit of open files.
 VM_FLAGS = ["+S", "1:1", "+A", "2", "+sbwt", "none", "+Q", "4096", "+Bd", "-noinput"]
@@ -135,7 +134,7 @@ def _launcher(program, pid):
 def running(installation, node, directory, log):
     # type: (Any, str, str, str) -> Iterator[Any]
     """Yield the process of a server in a directory. node: the Erlang name whose shards it opens."""
-    environ = {name: value for name, value in installation.environ.items() if name in INHERITED}
+    environ = {name: value for name, value in installation.environ.items() if name in erlang.INHERITED}
     # Unlike bin/couchdb, this adds no vm.args, and so nothing that could lead to the live files.
     program = os.path.join(environ.get("BINDIR", installation.root), "erlexec")
     launcher = _launcher(program, installation.pid)

@@ -22,6 +22,8 @@ FLAGS = ("-name", "-sname", "-setcookie", "-proto_dist", "-ssl_dist_optfile", "-
 FLAG_VARIABLES = ("ERL_AFLAGS", "ERL_FLAGS", "ERL_ZFLAGS")
 """The environment variables that hold further arguments."""
 
+INHERITED = ("BINDIR", "ROOTDIR", "EMU", "PROGNAME", "PATH", "LD_LIBRARY_PATH")
+"""The variables of the running server that a test server needs to find the same runtime."""
 COMMENT = r"(^|\s)#.*"
 WORD = r"(?:'[^']*'|\"[^\"]*\"|\S)+"
 """One argument, which has blanks only inside quotes."""

@@ -30,7 +30,7 @@ from ..._host.store import native
 from ..._packages import staging
 from ..._runtime.current import runtime
 from ..._service import rule
-from ..._service.observer import Observer, conceal, digest
+from ..._service.observer import Observer, conceal, concealed, digest
 from ..._typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401
 from ..._version_rules.couchdb import LAST_KEY_WINS, LOCAL_ALIAS, NO_DELETION, READS_BOTH
 from ..api.client import connect_locally
@@ -299,9 +299,7 @@ class CouchdbObserver(CloudantObserver):
 
     def restart_findings(self):
         # type: () -> List[Json]
-        texts = self._read_ini_files()
-        settings = ini.effective([texts.default_ini] + texts.others, self.client.api())
-        return peruser.findings(self.client, settings)
+        return peruser.findings(self.client, self._saved_settings())
 
     def predict(self, now):
         # type: (Json) -> Json
@@ -336,6 +334,48 @@ class CouchdbObserver(CloudantObserver):
         if logins.reads_fewer(target, version):
             prediction.update(self._unreadable_logins(target))
         return prediction
+
+    def _saved_settings(self):
+        # type: () -> Settings
+        texts = self._read_ini_files()
+        return ini.effective([texts.default_ini] + texts.others, self.client.api())
+
+    def pending_differences(self, now):
+        # type: (Json) -> List[rule.Difference]
+        return rule.differences(now, concealed(self.predict(now)), self.same) + self._pending_passwords()
+
+    def _pending_passwords(self):
+        # type: () -> List[rule.Difference]
+        """Return the administrators whose password is another in the files. The run cannot follow a change of its own."""
+        differences = []
+        for name, saved in sorted(self._saved_settings().items()):
+            section, user = name
+            running = self._live_settings.get(name, saved)
+            if section != "admins" or saved == running:
+                continue
+            is_own = user == self.params["username"]
+            if is_own and saved == self.params["password"]:
+                continue
+            differences.append(rule.Difference("settings", label(name), conceal(running), conceal(saved)))
+            if is_own:
+                differences.append(rule.Difference("logins", user, None, "changed, which can lock this run out"))
+        return differences
+
+    def files_read_at_start(self):
+        # type: () -> List[str]
+        """Return vm.args and the TLS files. The server itself edits the ini files."""
+        home = os.path.dirname(self.etc.rstrip("/"))
+        paths = self.config_files()
+        if ports.tls_port(self._live_settings):
+            paths += [os.path.join(home, self._live_settings.get(("ssl", key), "")) for key in ports.TLS_FILES]
+        return paths
+
+    def test_start(self):
+        # type: () -> str
+        from . import start_test  # other runs do not compile it
+
+        self._find_processes()
+        return start_test.problem(self.processes[0]["pid"], self.etc, self._saved_settings())
 
     def _target_default_ini(self, is_rollback):
         # type: (bool) -> str

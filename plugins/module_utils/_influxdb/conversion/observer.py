@@ -17,6 +17,7 @@ __metaclass__ = type
 
 from ..._errors import FleetError, problem_of
 from ..._evidence import not_checked
+from ..._host import staleness
 from ..._runtime.current import runtime
 from ..._service import listeners, rule
 from ..._service.observer import CONFIGURED, Observer, digest
@@ -43,6 +44,8 @@ class Influxdb2Observer(Observer):
     """The observer of a server that runs 2.x. Its baseline may be that of 1.x."""
 
     variables = settings.PREFIX
+    _read_at_start = ()  # type: Any
+    """Set by pending_differences()."""
     _bolt_path = ""
     """Set by _settings(), which runs before _jobs()."""
 
@@ -127,6 +130,40 @@ class Influxdb2Observer(Observer):
         for task_name, task_error in errors.items():
             predicted["jobs"][task_name] = FAILS + task_error
         return predicted
+
+    def _next_environment(self):
+        # type: () -> Dict[str, str]
+        return settings.next_environment(dict(self.service, pid=self.processes[0]["pid"]))
+
+    def pending_differences(self, now):
+        # type: (Dict[str, Any]) -> List[rule.Difference]
+        from . import next_start  # other runs do not compile it
+
+        program = self.params["program"]
+        environment = self._next_environment()
+        configured = settings.read(program, environment, runtime().account(program, self.service))
+        self._read_at_start = settings.config_files(environment)
+        self._read_at_start += [configured.get("tls-cert", ""), configured.get("tls-key", "")]
+        # Early versions do not report their settings. Unless the file has changed, the observation has them.
+        reported = now.get("settings", {})
+        if staleness.changed_files(self._read_at_start, self.processes[0]["pid"]):
+            api = Api2(dict(self.params, bolt_path=self._bolt_path))
+            reported = api.get("/api/v2/config").get("config", {})
+        return next_start.differences(now, reported, configured, environment["PWD"])
+
+    def files_read_at_start(self):
+        # type: () -> List[str]
+        return self.config_files() + list(self._read_at_start)
+
+    def test_start(self):
+        # type: () -> str
+        from . import next_start
+
+        self._find_processes()
+        user = self.processes[0]["user"]
+        server = next_start.TestServer(self.params["program"], user, self.params["service"])
+        with server:
+            return server.problem(self._next_environment())
 
     def _predict_task_errors(self, program, target_settings):
         # type: (str, Dict[str, str]) -> Dict[str, str]

@@ -73,6 +73,8 @@ class InfluxdbObserver(Observer):
         self._api = None  # type: Any
         if self.api_class:
             self._api = self.api_class(params)
+        self._next = {}  # type: Dict[str, str]
+        """The settings of the next start, set by pending_differences()."""
         self._meta_dir = ""
         """Set by _settings(), which runs before _metadata()."""
 
@@ -267,6 +269,22 @@ class InfluxdbObserver(Observer):
                 predicted["jobs"] = self._predict_jobs(now, sandbox, config, environ)
             predicted.update(self._predict_build(program))
         return predicted
+
+    def pending_differences(self, now):
+        # type: (Dict[str, Any]) -> List[rule.Difference]
+        from . import pending  # which imports this file
+
+        program = self.params["program"]
+        account = runtime().account(program, self.service)
+        self._next = settings.read(program, self.params["config"], self._next_environment(), account)["settings"]
+        return pending.differences_of_v1(now, self._next)
+
+    def files_read_at_start(self):
+        # type: () -> List[str]
+        paths = self.config_files()
+        if self._next.get("[http] https-enabled") == "true":
+            paths += [self._next.get("[http] https-" + name, "") for name in ("certificate", "private-key")]
+        return paths
 
     def _predict_build(self, program):
         # type: (str) -> Dict[str, Any]

@@ -123,22 +123,49 @@ def _newest_shard(data_dir):
     return shards[-1]
 
 
-def _changed_listeners(running, configured):
-    # type: (Dict[str, str], Dict[str, str]) -> List[Remark]
-    """Describe the ports that would open, close or get another address. Both arguments have the addresses by port."""
-    changes = []
+def differences_of_v1(now, configured):
+    # type: (Dict[str, Any], Dict[str, str]) -> List[rule.Difference]
+    """Return how a start of 0.10 to 1.x with some settings would differ from an observation."""
+    if "settings" not in now:
+        return []
+    differences = setting_differences(now["settings"], configured)
+    is_named = META in [difference.name for difference in differences]
+    if not is_named and _is_in_doubt(META, configured, {}):
+        differences.append(rule.Difference("settings", META, "the one in use", configured[META]))
+    if "listeners" in now:
+        differences += listener_differences(now["listeners"], settings.ports(configured))
+    next_access = settings.access(configured)
+    for request in sorted(ACCESS):
+        observed = now.get("anonymous", {}).get(request)
+        if observed not in (None, next_access[request]):
+            differences.append(rule.Difference("anonymous", request, observed, next_access[request]))
+    return differences
+
+
+def listener_differences(running, configured):
+    # type: (Dict[str, str], Dict[str, str]) -> List[rule.Difference]
+    """Return the ports that would open, close or get another address. Both arguments have the addresses by port."""
+    differences = []
     for name in sorted(set(running).union(configured)):
         has_fixed_port = re.search(r"\b[1-9]\d*$", name)
         if not has_fixed_port:  # a port that the kernel chose has no setting
             continue
-        old = running.get(name, CLOSED).replace("0.0.0.0", "::")
-        new = configured.get(name, CLOSED).replace("0.0.0.0", "::")
+        old = running.get(name, "").replace("0.0.0.0", "::")
+        new = configured.get(name, "").replace("0.0.0.0", "::")
         if old == new:
             continue
         is_ip_address = re.match(r"[\d.]+$|.*:", new)  # a host name is not resolved
-        if CLOSED in (old, new) or is_ip_address:
-            change = "bind-address of {0}: {1} -> {2}".format(name, old, new)
-            changes.append(Remark(change, ["listener|{0}|{1}".format(name, new)]))
+        if not old or not new or is_ip_address:
+            differences.append(rule.Difference("listeners", name, old or None, new or None))
+    return differences
+
+
+def _changed_listeners(running, configured):
+    # type: (Dict[str, str], Dict[str, str]) -> List[Remark]
+    changes = []
+    for _kind, name, old, new in listener_differences(running, configured):
+        change = "bind-address of {0}: {1} -> {2}".format(name, old or CLOSED, new or CLOSED)
+        changes.append(Remark(change, ["listener|{0}|{1}".format(name, new or CLOSED)]))
     return changes
 
 
@@ -163,6 +190,12 @@ def of_v2(api, wanted, directory):
         return [Remark("{0}: {1}".format(UNREPORTED, problem_of(error)), ["unreported"])]
     if not reported or set(reported).isdisjoint(wanted):
         return [Remark(UNREPORTED, ["unreported"])]
+    return _changed_settings(running_v2(reported, directory), wanted)
+
+
+def running_v2(reported, directory):
+    # type: (Dict[str, Any], str) -> Dict[str, str]
+    """Return the settings that 2.x reports as its binary would print them, given its working directory."""
     running = {}
     for name, value in reported.items():
         if value is not None and not isinstance(value, (dict, list)):
@@ -170,19 +203,27 @@ def of_v2(api, wanted, directory):
     for name in v2_settings.PATHS:
         if running.get(name):
             running[name] = os.path.normpath(os.path.join(directory, running[name]))
-    return _changed_settings(running, wanted)
+    return running
+
+
+def setting_differences(running, configured):
+    # type: (Dict[str, str], Dict[str, str]) -> List[rule.Difference]
+    """Return the settings that both sides have, and whose values differ. Secrets are concealed."""
+    old = _concealed_copy(running)
+    new = _concealed_copy(configured)
+    differences = []
+    for name in sorted(old):
+        if name in new and not settings.same(old[name], new[name]):
+            differences.append(rule.Difference("settings", name, old[name], new[name]))
+    return differences
 
 
 def _changed_settings(running, configured):
     # type: (Dict[str, str], Dict[str, str]) -> List[Remark]
-    """Describe the settings that both sides have, and whose values differ."""
-    old = _concealed_copy(running)
-    new = _concealed_copy(configured)
     changes = []
-    for name in sorted(old):
-        if name in new and not settings.same(old[name], new[name]):
-            change = "{0}: {1} -> {2}".format(name, _shown(old[name]), _shown(new[name]))
-            changes.append(Remark(change, ["setting|{0}|{1}".format(name, _shown(new[name]))]))
+    for _kind, name, old, new in setting_differences(running, configured):
+        change = "{0}: {1} -> {2}".format(name, _shown(old), _shown(new))
+        changes.append(Remark(change, ["setting|{0}|{1}".format(name, _shown(new))]))
     return changes
 
 

@@ -31,7 +31,8 @@ from ..storage import delete_log
 from ..storage.delete_log import Delete  # noqa: F401 (read by type comments)
 from .job import Job, Place, may_have  # noqa: F401 (Job and Place are read by type comments)
 
-SNAPSHOTS = os.path.join("backup", "*", "snapshots", "*")
+SNAPSHOTS = os.path.join("*", "*", "snapshots", "*")
+"""In the state directory: those of upgrades and of restarts."""
 DELETE_LOG = os.path.join("activity", delete_log.NAME)
 FLUSHED = "-000000001" + tsm_file.SUFFIX
 """The end of the name of a file that no compaction has rewritten (WriteSnapshot in tsm1/compact.go)."""

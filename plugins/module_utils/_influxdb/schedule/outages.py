@@ -22,9 +22,8 @@ import os
 
 from ..._errors import FleetError
 from ..._evidence import not_checked
-from ..._host import latest
+from ..._host import run_state
 from ..._host.store import read_json, write_json
-from ..._product_names import INFLUXDB
 from ..._typing import Any, Dict, List  # noqa: F401
 from .job import Job  # noqa: F401 (read by type comments)
 from .tasks import rfc3339
@@ -82,9 +81,8 @@ class Ledger(object):
 
     def recorded_outages(self):
         # type: () -> List[Dict[str, Any]]
-        """Return stopped and up of each outage in swap.json. up is None if the swap never saw the server respond."""
-        swap = latest.swap(self._state_dir, INFLUXDB).read()
-        return list(swap.get("outages", []))
+        """Return stopped and up of each outage. up is None if the swap never saw the server respond."""
+        return run_state.influxdb_outages(self._state_dir)
 
     def gaps(self, delay, server_start):
         # type: (int, float) -> List[Gap]

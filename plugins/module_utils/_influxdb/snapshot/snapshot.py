@@ -235,6 +235,12 @@ def remove(path):
     remove_entry(path)
 
 
+def remove_all(backup_dir):
+    # type: (str) -> None
+    for taken in _all_snapshots(backup_dir):
+        remove(taken.path)
+
+
 class Builder(object):
     """Takes the next snapshot of a change: prepare() while the server runs, any number of times, then finish().
 

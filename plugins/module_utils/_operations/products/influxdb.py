@@ -53,6 +53,13 @@ def snapshots(parameters, store, node):
     return swap_snapshots.from_options(parameters, backup_dir, node.probe)
 
 
+def remove_snapshots(backup_dir):
+    # type: (str) -> None
+    from ..._influxdb.snapshot import snapshot
+
+    snapshot.remove_all(backup_dir)
+
+
 def swap_hooks(parameters, store, node):
     # type: (Dict[str, Any], Any, Any) -> Any
     from ..._influxdb.swap import swap_hooks as hooks

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from ....module_utils._host import outstanding
 from ..._ansible.invocation import given_options
+from ..._node import restart
 from ..._node.fleet import Fleet
 from ..._records import Facts
 from ..._records.plan import PlanRecord
@@ -71,17 +72,28 @@ def _entries(
 ) -> list[OutOfService]:
     """Return one entry for all nodes whose hooks need the same settings."""
     hooks = fleet.run.start.get("hooks", {})
-    groups: dict[tuple[str, ...], list[str]] = {}
+    groups: dict[tuple[str, tuple[str, ...]], list[str]] = {}
     for name in absent:
-        groups.setdefault(command.hook_settings(hooks.get(name, {})), []).append(name)
+        key = (_playbook_for(fleet, name), command.hook_settings(hooks.get(name, {})))
+        groups.setdefault(key, []).append(name)
     entries = []
-    for hook_settings, names in groups.items():
+    for (playbook, hook_settings), names in groups.items():
         hosts = dict.fromkeys(member for name in names for member in turns.get(name, [name]))
-        entry = command.entry(names, list(hosts), hook_settings)
+        entry = command.entry(names, list(hosts), hook_settings, playbook)
         if any(_lacks_hooks(fleet.host.hostvars[name], hooks.get(name, {})) for name in names):
             entry["omitted"].append("fleet_hook_* variables (or remove hooks-pending from the state directory)")
         entries.append(entry)
     return entries
+
+
+def _playbook_for(fleet: Fleet, name: str) -> str:
+    """Return the playbook that returns a node to service."""
+    facts = fleet.host.hostvars[name]
+    if facts.get("fleet_restart", {}).get("is_unfinished"):
+        return "restart"
+    if fleet.direction == "restart" and not facts.get("fleet_found_out"):  # this run takes it out
+        return "restart"
+    return "recover"
 
 
 def _lacks_hooks(facts: Facts, own_hooks: Collection[str]) -> bool:
@@ -95,6 +107,8 @@ def inspect_for_status(fleet: Fleet) -> None:
     causes = fleet.state_info.get("left_out", ())
     found.hooks = outstanding.DRAIN in causes
     is_out = outstanding.CHANGE in causes or absence.is_left_out(fleet, node_record(fleet))
+    if fleet.node and restart.is_unfinished(fleet):
+        fleet.restart = {"is_unfinished": True}
     found.out = bool(found.out) or is_out  # for any of the host's servers
 
 

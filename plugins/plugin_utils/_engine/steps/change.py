@@ -18,7 +18,7 @@ from __future__ import annotations
 from functools import partial
 
 from ....module_utils._errors import FleetError
-from ..._node import live_process, outage
+from ..._node import live_process, outage, restart
 from ..._node.fleet import Fleet
 from ..._node.gates import fail_on, require_together, turn
 from ..._products.registry import BY_ROLE
@@ -36,6 +36,7 @@ from .locks import lock_gate
 from .rounds import join_batch
 
 _HOOK_FAILED = "hook-failed"
+_STOP_HOOK_FAILED = "stop-hook-failed"
 
 
 def enter(fleet: Fleet) -> None:
@@ -46,7 +47,7 @@ def enter(fleet: Fleet) -> None:
     fleet.fingerprint = {}
     fleet.service = {}
     fleet.outcome = fleet.run.decisions[fleet.host.name] or lock_gate(fleet)
-    if fleet.direction != "upgrade" and not fleet.outcome:
+    if not fleet.is_forward and not fleet.outcome:
         fleet.phase_entered = "rollback"
 
 
@@ -58,6 +59,8 @@ def enter_phase(fleet: Fleet) -> None:
         previous_phase = {"phase": fleet.phase_entered, "detail": fleet.phase_detail}
     fleet.phase_entered = fleet.variables["fleet_phase"]
     change = f"{fleet.plan_node['from']} to {fleet.plan_node['to']}"
+    if fleet.direction == "restart":
+        change = fleet.plan_node["from"]
     entry = announce_entry(fleet, fleet.phase_entered, "started", change, previous_phase)
     product = BY_ROLE.get(fleet.role)
     if product and product.carries_phase_start:
@@ -108,6 +111,8 @@ def finish_phases(fleet: Fleet) -> None:
     """
     fail_on(_interruption(fleet))
     fail_on(node_objection(fleet.variables))
+    if fleet.direction == "restart":
+        _finish_restart(fleet)
     changes_alone = len(turn(fleet.run.plan, fleet.host.name)) == 1
     if fleet.run.start["hooks"] or fleet.hook_files or not changes_alone:
         journal(fleet, fleet.phase_entered, "ok", fleet.phase_detail)
@@ -115,6 +120,14 @@ def finish_phases(fleet: Fleet) -> None:
     queue_entry(fleet, announce_entry(fleet, fleet.phase_entered, "ok", fleet.phase_detail))
     record_success(fleet)
     fleet.host.flush()
+
+
+def _finish_restart(fleet: Fleet) -> None:
+    """End the restart of a node that is verified. Only now does a failure of its hook fail the node."""
+    restart.finish(fleet)
+    if error := fleet.restart.get("hook_error"):
+        journal(fleet, fleet.phase_entered, "ok", fleet.phase_detail)
+        raise FleetError(f"{error} The server is back in service", reason=_STOP_HOOK_FAILED)
 
 
 def record_success(fleet: Fleet) -> None:
@@ -150,12 +163,17 @@ def record_failure(fleet: Fleet) -> None:
     has_hook_failed = "after_node" in fleet.hooks_failed or result.get("reason") == _HOOK_FAILED
     if has_hook_failed:  # the last phase has ended successfully
         failed["phase"] = "after_node"
+    has_stop_hook_failed = result.get("reason") == _STOP_HOOK_FAILED
+    if has_stop_hook_failed:
+        failed["phase"] = restart.HOOK
+    elif hook_error := fleet.restart.get("hook_error"):
+        failed["reason"] = f"{hook_error} {failed['reason']}"
     fleet.failure = failed
     if _is_rollback_due(fleet, failed):
         fleet.outcome = {}
     else:
         fleet.outcome = {**failed, "reason": f"{failed['reason']} {fleet.safe_state}".strip()}
-    if not fleet.hooks_failed:  # a hook's failure is in the journal already
+    if not fleet.hooks_failed and not has_stop_hook_failed:  # a hook's failure is in the journal already
         journal_failure(fleet, failed["phase"], failed["reason"])
     if fleet.outcome:
         _add_downtime(fleet)
@@ -164,6 +182,8 @@ def record_failure(fleet: Fleet) -> None:
 
 def _is_rollback_due(fleet: Fleet, failed: Outcome) -> bool:
     """Return whether the node is rolled back now. If its product objects, set fleet_safe_state to the reason."""
+    if fleet.direction == "restart":  # there is no earlier state to return to
+        return False
     if failed["status"] != "failed":  # an incomplete comparison is no reason for a second restart
         return False
     if fleet.lock_lost:
@@ -203,6 +223,8 @@ def enter_rollback(fleet: Fleet) -> None:
 def record_rollback(fleet: Fleet) -> None:
     """Record the outcome of a rollback that raised no error. Its comparison can still object."""
     detail = f"{fleet.serving} serves again"
+    if fleet.restart.get("is_unfinished"):  # its baseline is that of the other version
+        restart.clear(fleet)
     if objection := node_objection(fleet.variables):
         journal(fleet, "rollback", "failed", f"{detail}. {objection}")
     else:
@@ -234,6 +256,8 @@ def enter_hook(fleet: Fleet) -> None:
 def record_hook(fleet: Fleet) -> None:
     live_process.accept_restart(fleet)
     hook = fleet.variables["fleet_hook"]
+    if hook == restart.HOOK:
+        restart.record_hook(fleet)
     journal(fleet, hook, "ok", fleet.request["hooks"][hook])
 
 
@@ -242,8 +266,11 @@ def record_hook_failure(fleet: Fleet) -> None:
     hook = fleet.variables["fleet_hook"]
     task = fleet.host.failed_task
     error = hook_reason(fleet.variables["ansible_failed_result"], hook, task["name"] or task["action"], task["no_log"])
-    fleet.outcome = after_hook_failure(fleet.outcome, hook, error)
-    fleet.hooks_failed += [hook]
+    if hook == restart.HOOK:
+        restart.record_hook(fleet, error)
+    else:
+        fleet.outcome = after_hook_failure(fleet.outcome, hook, error)
+        fleet.hooks_failed += [hook]
     journal_failure(fleet, hook, fleet.request["hooks"][hook])
 
 
@@ -269,4 +296,4 @@ def _has_returned_unchanged(fleet: Fleet) -> bool:
     """Return whether the node has failed before its change, and its always hook has succeeded."""
     if "always" not in fleet.hook_files or "always" in fleet.hooks_failed:
         return False
-    return fleet.outcome.get("phase") in ("before_node", "backup")
+    return fleet.outcome.get("phase") in ("before_node", "backup", "baseline")

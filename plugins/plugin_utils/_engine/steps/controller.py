@@ -15,9 +15,10 @@ from datetime import datetime, timezone
 from typing import Any
 
 from ....module_utils._errors import FleetError
-from ....module_utils._product_names import product_of
+from ....module_utils._product_names import HAPROXY, product_of
 from ..._ansible import console
 from ..._ansible.invocation import given_options
+from ..._node import restart
 from ..._node.fleet import Fleet, new_run_id
 from ..._node.inventory import playbook_group, possible_peers
 from ..._records import Facts
@@ -55,10 +56,16 @@ def collect_settings(fleet: Fleet) -> None:
         **review.accept_settings(fleet),
         "hold": fleet.hold,
         "joins": variables.get("influxdb_to_enterprise_method") == "join",
-        "hooks": {name: variables[f"fleet_hook_{name}"] for name in HOOKS},
+        "hooks": {name: variables[f"fleet_hook_{name}"] for name in _hook_names(variables)},
         "run": _run_settings(variables),
         "previous_run": _latest_run_id(fleet),
     }
+
+
+def _hook_names(variables: Facts) -> tuple[str, ...]:
+    if variables.get("fleet_direction") == "restart":
+        return (*HOOKS, restart.HOOK)
+    return HOOKS
 
 
 def _run_settings(variables: Facts) -> RunSettings:
@@ -73,6 +80,7 @@ def _run_settings(variables: Facts) -> RunSettings:
         "skip_refused": variables["fleet_skip_refused"],
         "rollback_run": _if_set(variables, "fleet_rollback_run"),
         "rollback_version": _if_set(variables, "fleet_rollback_version"),
+        "restart_all": variables["fleet_restart_all"],
         "slice": variables["fleet_slice"],
         "plan": variables["fleet_plan"],
         "plan_only": variables["fleet_plan_only"],
@@ -206,7 +214,8 @@ def plan(fleet: Fleet) -> None:
     is_upgrading = bool(run.planned) and fleet.direction == "upgrade"
     if is_upgrading:
         run.postponed = waves.postponed(run.plan, fleet.host.hostvars)
-    run.resumes_first = is_upgrading and waves.resumes_first(run.plan, fleet.host.hostvars)
+    is_rolling_out = bool(run.planned) and fleet.is_forward
+    run.resumes_first = is_rolling_out and waves.resumes_first(run.plan, fleet.host.hostvars)
 
 
 def _note_refusal(fleet: Fleet, nodes: list[PlannerNode]) -> None:
@@ -216,6 +225,11 @@ def _note_refusal(fleet: Fleet, nodes: list[PlannerNode]) -> None:
         if node["last"] and is_later(node["target_version"], node["version"]):
             targets[product_of(node["role"]), node["name"]] = node["target_version"]
     refused_upgrades.add(fleet.run.settings["report_dir"], targets)
+
+
+def _restarts_balancers_and_servers(nodes: list[PlannerNode]) -> bool:
+    products = {product_of(node["role"]) for node in nodes if node["restart_reasons"]}
+    return HAPROXY in products and len(products) > 1
 
 
 def _call_planner(fleet: Fleet, nodes: list[PlannerNode]) -> Planning:
@@ -239,6 +253,9 @@ def _call_planner(fleet: Fleet, nodes: list[PlannerNode]) -> Planning:
         "skip_refused": settings["skip_refused"],
         "rollback_run": settings["rollback_run"],
     }
+    if fleet.direction == "restart" and _restarts_balancers_and_servers(nodes):
+        options["wave_limit"] = 1  # a member is drained through its load balancers, which must then be up
+        options["wave_sizes"] = []
     if fleet.direction == "rollback":
         command = PlaybookCommand(given_options(), fleet.variables)
         options["rollback_command"] = command.rollback()

@@ -49,13 +49,15 @@ def node_record(fleet: Fleet) -> Facts:
 
 def installs(fleet: Fleet) -> bool:
     """Return whether the run's path installs a package on the node. A migration leaves that of its source alone."""
-    if "managed_by" not in node_record(fleet):
+    if fleet.direction == "restart" or "managed_by" not in node_record(fleet):
         return False
     return not moves(fleet.role) or fleet.node.get("path") == _JOIN
 
 
 def check(fleet: Fleet) -> None:
     """Add the findings about the node's owners, and decide whether the run holds its package."""
+    if fleet.direction == "restart":
+        return
     node = node_record(fleet)
     if installs(fleet) and fleet.hold and not fleet.runtime:  # for a container, a full tag is a hold
         if obstacle := _hold_obstacle(fleet, node):

@@ -128,7 +128,7 @@ def _health_with_retries(fleet: Fleet) -> HealthInfo:
 
 
 def _checks_clients(fleet: Fleet) -> bool:
-    if fleet.direction == "upgrade":
+    if fleet.is_forward:
         return True
     # Rejected clients fail a rollback only after its last wave, so that they keep no other node from returning.
     return fleet.direction == "rollback" and "fleet_wave" not in fleet.variables

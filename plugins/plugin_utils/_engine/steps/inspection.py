@@ -44,7 +44,7 @@ from ..peers import lagging_findings, peer_findings, peer_gate, peers_to_check, 
 from ..restore import undo
 from . import container, earlier_runs, handback, host_checks, pulse, review, selection
 from .journal import announce
-from .restart import check_start
+from .restart import check_start, check_unfinished_changes
 
 NEVER_EXPIRES = 1_000_000_000
 """A ttl that reports a peer's expired lock too. judge_peers ignores that, unless its run was changing the peer."""
@@ -241,7 +241,7 @@ def judge_peers(fleet: Fleet) -> None:
 
 def _keeps_version(fleet: Fleet) -> bool:
     version = fleet.node.get("version")
-    if not version or fleet.direction != "upgrade" or moves(fleet.role):
+    if not version or not fleet.is_forward or moves(fleet.role):
         return False
     return fleet.is_at_target(version)
 
@@ -300,6 +300,7 @@ def finish_preflight(fleet: Fleet) -> None:
         fleet.findings += [inspection_finding({"msg": str(error)}, "Check what the next start needs")]
     findings = without_restart_advice(fleet.findings)
     fleet.findings = with_state(findings, fleet.state, fleet.direction)
+    check_unfinished_changes(fleet)
     container.check(fleet)
     fleet.findings += of_conffiles(fleet.unprotected_conffiles)
     for finding in of_repositories(fleet.packages["new"]):

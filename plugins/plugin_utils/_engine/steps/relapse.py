@@ -22,6 +22,7 @@ from ..._records.node import HealthInfo
 from ..._steps.modules import NODE_HEALTH_INFO
 from ..._steps.scope import text
 
+_UNDO = {"upgrade": "roll the node back", "restart": "undo the setting and restart again"}
 _REMEDY = (
     "fix these clients or {0}. If they have moved or now log in differently, set fleet_clients_period=60 a minute later"
 )
@@ -35,6 +36,8 @@ def read_health(fleet: Fleet, change: str, **options: Any) -> HealthInfo:
         accepted_until = max(accepted_until, earlier_change.get("inspected", 0))
     if accepted_until:
         options["period"] = time.time() - accepted_until  # not a time, because the node's clock may differ
+    if fleet.direction == "restart":
+        options["since_restart"] = True
     product = BY_ROLE.get(fleet.role)
     if change and product and product.login_variables:
         # The engine runs without the role's defaults, which are empty for these.
@@ -51,7 +54,7 @@ def record_clients(fleet: Fleet, health: HealthInfo) -> Finding | None:
     if not clients.get("rejected"):
         return None
     message = f"Clients that were served before the change are rejected: {clients['rejected']}"
-    remedy = _REMEDY.format("roll the node back" if fleet.direction == "upgrade" else "upgrade the node again")
+    remedy = _REMEDY.format(_UNDO.get(fleet.direction, "upgrade the node again"))
     blocker = finding(REJECTED, "blocker", message, remedy, subjects=clients.get("subjects"))
     _add_once(fleet, blocker)
     return blocker

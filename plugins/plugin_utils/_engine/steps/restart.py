@@ -2,10 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks that a node's installed version could start again, on which a reboot and every rollback depend."""
+"""Checks that a node's installed version could start again, and keeps a restart and a version change apart."""
 
 from __future__ import annotations
 
+from ....module_utils._node_state import FINDINGS
+from ....module_utils._product_names import INFLUXDB
+from ..._node import restart
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
 from ..._node.readiness import probe_findings
@@ -47,7 +50,7 @@ def check_start(fleet: Fleet) -> None:
 
 def _must_be_ready(fleet: Fleet) -> bool:
     """Return whether the server must pass its readiness probe now. A rollback must also work if it is broken."""
-    if fleet.direction != "upgrade" or not fleet.state.get("is_sound"):
+    if not fleet.is_forward or not fleet.state.get("is_sound"):
         return False
     node = node_record(fleet)
     if node.get("resume") or not node.get("service", {}).get("active"):
@@ -61,8 +64,36 @@ def _is_due(fleet: Fleet) -> bool:
     # This also leaves out an unfinished change, which must be able to end.
     if not fleet.state.get("is_sound") and not fleet.state.get("is_resolved"):
         return False
-    if fleet.direction == "upgrade":
+    if fleet.is_forward:
         return not fleet.is_at_target(fleet.node["version"])
     if fleet.direction == "rollback":
         return bool(fleet.recovery["last"])
     return fleet.direction == "status"
+
+
+def check_unfinished_changes(fleet: Fleet) -> None:
+    """Refuse a restart during a version change, and the reverse. The product's findings would only show symptoms."""
+    if not fleet.node:
+        return
+    if not restart.is_unfinished(fleet):
+        if fleet.direction == "restart" and _has_unfinished_change(fleet):
+            message = "An upgrade or a rollback of this server is unfinished, or was not verified"
+            remedy = "repeat its command, or run dbfleet.upgrade.recover"
+            fleet.findings = [finding("swap-unfinished", "error", message, remedy)]
+        return
+    fleet.restart = {**fleet.restart, "is_unfinished": True}
+    if fleet.direction == "restart":
+        if fleet.state["name"] == "replaced":  # by the hook, which version-changed reports
+            fleet.findings = [entry for entry in fleet.findings if entry["id"] != FINDINGS["replaced"]]
+        return
+    # The version may be why the server does not start. No record but that of the restart holds InfluxDB out of service.
+    if fleet.direction == "rollback" and fleet.product == INFLUXDB:
+        return
+    remedy = "finish it with the playbook dbfleet.upgrade.restart"
+    fleet.findings = [finding("restart-unfinished", "error", "A restart of this server is unfinished", remedy)]
+    fleet.recovery = {**fleet.recovery, "unfinished": None}
+
+
+def _has_unfinished_change(fleet: Fleet) -> bool:
+    state = node_record(fleet)["state"]
+    return bool(fleet.recovery.get("unfinished") or state["open"] or state["unproved"] or state["service_unverified"])

@@ -44,7 +44,7 @@ def is_at_risk(fleet: Fleet) -> bool:
         return True
     if "after_node" in fleet.hooks_failed and not fleet.failure:  # its outcome stands only until the rollback begins
         return True
-    return fleet.phase_entered != "backup" and not fleet.outcome
+    return fleet.phase_entered not in ("backup", "baseline") and not fleet.outcome
 
 
 def open_round(fleet: Fleet) -> None:

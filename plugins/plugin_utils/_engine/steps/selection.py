@@ -24,10 +24,11 @@ from ....module_utils._product_names import (
     product_of,
 )
 from ..._inputs import products
-from ..._node import containers
+from ..._node import containers, restart
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
 from ..._plan.resolve import role_for
+from ..._products.registry import BY_ROLE
 from ..._records import Facts, Finding, HostVars
 from ..._records.node import Inspection, LockResult, Server
 from ..._records.run import NodeInfoOptions
@@ -45,6 +46,7 @@ _CHANGED = "__fleet_servers_changed"
 _RIVALS = "__fleet_servers_rivals"
 _CONTAINER_ROLES = {INFLUXDB: "influxdb", COUCHDB: "cloudant_db"}
 """With these roles, containers.select() looks for one product."""
+_WITHOUT_RESTART = {"influxdb_legacy": "InfluxDB 0.7 and 0.8", "influxdb_enterprise": "InfluxDB Enterprise or Cluster"}
 _CONTAINER_EXISTS = ("service-not-running", "container-ambiguous")
 """The reasons with which node_container refuses a container that it has found."""
 
@@ -74,6 +76,18 @@ def select_server(fleet: Fleet) -> None:
     if fleet.direction == "upgrade" and not moves(fleet.role):
         fleet.role = role_for(fleet.role, fleet.target_version)
         _require_own_package(fleet)
+    if fleet.direction == "restart":
+        _require_restart_support(fleet)
+
+
+def _require_restart_support(fleet: Fleet) -> None:
+    product = BY_ROLE[fleet.role]
+    if fleet.runtime:
+        raise restart.refuse("a server in a container")
+    if moves(fleet.role):
+        raise restart.refuse("a server whose migration is unfinished")
+    if not product.restarts:
+        raise restart.refuse(_WITHOUT_RESTART[fleet.role])
 
 
 def _require_own_package(fleet: Fleet) -> None:

@@ -54,7 +54,7 @@ def lock(fleet: Fleet) -> None:
     entry = plan_node(fleet.run.plan, fleet.host.name)
     is_upgrade = fleet.direction == "upgrade"
     will_change = entry["state"] == "upgrade"  # the plan has this state in either direction
-    if will_change and not is_upgrade:
+    if will_change and not fleet.is_forward:
         fleet.plan_node = waves.to_undo(entry)
     else:
         fleet.plan_node = entry

@@ -30,7 +30,7 @@ from ..._versions import release
 from ..cloudant.local import installer_footprint
 from . import configuration, full_backup
 from .scope import CloudantDb
-from .steps import detection, maintenance, rejoin, remote, rollback, upgrade
+from .steps import detection, maintenance, plain_restart, rejoin, remote, rollback, upgrade
 from .steps.preflight import preflight
 
 REMOVES_FORMATS = "Ends the settings of 00-dbfleet-rollback.ini, if it exists and no rollback needs it"
@@ -44,7 +44,7 @@ def footprint(facts: Facts) -> Iterator[str]:
         yield from installer_footprint()
         return
     yield from package_footprint(facts)
-    yield from _restart_footprint(facts)
+    yield from _change_footprint(facts)
     reads_new_formats = crosses(facts, READS_BOTH.at)
     if reads_new_formats.before:
         yield REMOVES_FORMATS
@@ -59,7 +59,7 @@ def rollback_footprint(facts: Facts) -> Iterator[str]:
         yield "Ends maintenance mode once the node has caught up"
         return
     yield from swap_footprint(facts)
-    yield from _restart_footprint(facts)
+    yield from _change_footprint(facts)
     change = recorded_change(facts)
     if READS_BOTH.applies_to(release(change["target"])):
         yield REMOVES_FORMATS
@@ -67,21 +67,30 @@ def rollback_footprint(facts: Facts) -> Iterator[str]:
         yield RESPELLS_HASHES
 
 
-def _restart_footprint(facts: Facts) -> Iterator[str]:
+def _change_footprint(facts: Facts) -> Iterator[str]:
     """List what a change of CouchDB does in either direction."""
     yield Routine(
         "Keeps your ini files and vm.args in place of the package's, without the lines that an earlier run left there"
     )
+    yield from _maintenance_footprint(facts)
+    if summary_of(facts).get("package_manager") == "dpkg":
+        yield "Sets the debconf answer couchdb/mode to none during the installation"
+    if summary_of(facts).get("package_manager") == "rpm" and crosses(facts, NOUVEAU.at).before:
+        yield Routine("Runs the rpm's script that restarts couchdb-nouveau, if that service is active")
+
+
+def restart_footprint(facts: Facts) -> Iterator[str]:
+    yield Routine("Starts a test server on loopback ports, on empty directories")
+    yield from _maintenance_footprint(facts)
+
+
+def _maintenance_footprint(facts: Facts) -> Iterator[str]:
     yield "Creates temporary databases named dbfleet_view_check_*, unless cloudant_db_check_views is false"
     node = facts.get("cloudant_db_node") or {}
     if len(node.get("nodes", ())) != 1:
         yield "Sets maintenance mode in the last ini file until the node has caught up"
         yield Routine("Starts internal replication with _sync_shards")
         yield "Copies _security objects that the node missed from its peers"
-    if summary_of(facts).get("package_manager") == "dpkg":
-        yield "Sets the debconf answer couchdb/mode to none during the installation"
-    if summary_of(facts).get("package_manager") == "rpm" and crosses(facts, NOUVEAU.at).before:
-        yield Routine("Runs the rpm's script that restarts couchdb-nouveau, if that service is active")
 
 
 def health(node: Facts) -> Health:
@@ -148,6 +157,11 @@ PRODUCT = Product(
         rejoin.apply_missed_security,
         rejoin.compare_service,
         rejoin.verify_cluster,
+        plain_restart.record_restart_baseline,
+        plain_restart.prepare_plain_restart,
+        plain_restart.stop_for_hook,
+        plain_restart.restart_server,
+        plain_restart.fail_restart,
         rollback.prepare_rollback,
         rollback.undo,
         rollback.record_failure,
@@ -162,6 +176,8 @@ PRODUCT = Product(
     footprint=footprint,
     carries_phase_start=True,
     rollback_footprint=rollback_footprint,
+    restart_footprint=restart_footprint,
+    restarts=True,
     can_stay_out=can_stay_out,
     start_needs=lambda db: db.start_needs,
     kept_paths=lambda db: db.kept_paths,

@@ -150,7 +150,7 @@ class CloudantDb(ProductScope):
     @property
     def checked_version(self) -> str:
         """The version that preflight checks the node for."""
-        if self.fleet.direction == "upgrade":
+        if self.fleet.is_forward:
             return self.fleet.target_version
         change = self.fleet.recovery["unfinished"] or self.fleet.recovery["last"]
         return change["source"] if change else self.node["running"]

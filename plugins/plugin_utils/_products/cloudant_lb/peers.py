@@ -188,7 +188,8 @@ def server_differences(before: Facts, now: Facts) -> list[str]:
     if now["error"]:
         differences.append(str(now["error"]))
     differences += [f"{name} is missing" for name in before["servers"] if name not in now["servers"]]
-    differences += [f"{name} is new" for name in now["servers"] if name not in before["servers"]]
+    known = [*before["servers"], *before.get("may_be_new", ())]
+    differences += [f"{name} is new" for name in now["servers"] if name not in known]
     down = set(now["servers"]) - set(now["up"])
     differences += [f"{name} is not up" for name in before["up"] if name in down]
     return differences

@@ -12,7 +12,7 @@ from ..._node.product import Health, Installation, Product, degraded_by, package
 from ..._records import Facts
 from ..cloudant.local import installer_footprint
 from .scope import Balancer
-from .steps import change, failover, inspection
+from .steps import change, failover, inspection, plain_restart
 
 STOPS_KEEPALIVED = "Stops keepalived during the change, so that another balancer takes the virtual address"
 
@@ -71,9 +71,16 @@ PRODUCT = Product(
         change.roll_back,
         change.verify_restored_version,
         change.fail_rollback,
+        failover.start_watch,
+        plain_restart.record_restart_baseline,
+        plain_restart.stop_for_hook,
+        plain_restart.restart_server,
+        plain_restart.fail_restart,
     ),
     footprint=footprint,
     rollback_footprint=rollback_footprint,
+    restart_footprint=lambda _facts: [STOPS_KEEPALIVED],
+    restarts=True,
     can_stay_out=lambda _facts, _direction: True,
     has_failed_over=lambda facts: bool(facts.get("cloudant_lb_is_out")),
     ready_probe=lambda lb: lb.ready_probe,

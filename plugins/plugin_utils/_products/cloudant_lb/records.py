@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from ....module_utils._text import plural
 from ..._node.changes import total_downtime
 from ..._records import Facts, Result
@@ -26,6 +28,18 @@ def mark(own: Facts, alone: bool, change: Facts) -> Result:
     if change["installer"]:
         record["change"] = change
     return record
+
+
+def servers_after_restart(own: Facts, configured: Sequence[str]) -> Result:
+    """Return servers and up as they must be once HAProxy has loaded a configuration. Added servers must come up."""
+    # The statistics may show only some backends.
+    backends = {name.partition("/")[0] for name in own["servers"]}
+    servers = [name for name in configured if name.partition("/")[0] in backends]
+    if not configured:
+        servers = own["servers"]
+    were_down = set(own["servers"]) - set(own["up"])
+    expected = {"servers": servers, "up": [name for name in servers if name not in were_down]}
+    return {**expected, "may_be_new": [name for name in configured if name not in servers]}
 
 
 def watched(swap: Swap, watch: HttpWatch) -> Swap:

@@ -61,6 +61,19 @@ class Balancer(ProductScope):
     def config_files(self) -> list[str]:
         return configuration(self.node, self.config)
 
+    @property
+    def service_options(self) -> Facts:
+        """The options of node_service that all its states share."""
+        return {
+            "product": "haproxy",
+            "service": self.service,
+            "program": self.program,
+            "config": self.config,
+            "url": self.endpoint["stats_url"] or None,
+            "ca_path": self.ca_path or None,
+            "timeout": 5,
+        }
+
     def request(self, module: Module[R], url: str, **options: object) -> R:
         """Run an HTTP operation on the controller, and return its result, also if it failed."""
         return self.host.via("localhost").attempt(module, url=url, ca_path=self.ca_path or None, **options)

@@ -84,6 +84,17 @@ def of_rollback(facts: Facts) -> Iterator[str]:
         yield from backfill_of_queries(facts)
 
 
+def of_restart(facts: Facts) -> Iterator[str]:
+    node = facts.get("influxdb_node") or {}
+    yield _test_servers(facts)
+    if facts.get("influxdb_uses_snapshot"):
+        yield from SNAPSHOT
+    if is_enabled(facts, "influxdb_compaction_guard"):
+        yield from compaction_guard(node, node.get("shards") or {}, node.get("version") or "")
+    if may_have_continuous_queries(node):
+        yield from backfill_of_queries(facts)
+
+
 def of_idle_node(facts: Facts) -> Iterator[str]:
     node = facts.get("influxdb_node") or {}
     if is_backfill_pending(node) and may_have_continuous_queries(node):

@@ -13,7 +13,18 @@ from . import arguments, footprint, full_backup
 from .kept_data import check_kept_data
 from .scope import InfluxDB
 from .start import start_needs
-from .steps import catch_up, detection, lost_metadata, preflight, rollback, service, stage, trial, upgrade
+from .steps import (
+    catch_up,
+    detection,
+    lost_metadata,
+    plain_restart,
+    preflight,
+    rollback,
+    service,
+    stage,
+    trial,
+    upgrade,
+)
 
 
 def next_start_needs(db: InfluxDB) -> StartNeeds:
@@ -52,10 +63,15 @@ PRODUCT = Product(
         rollback.save_known_problems,
         rollback.prepare_rollback,
         rollback.restore,
+        plain_restart.record_restart_baseline,
+        plain_restart.stop_for_hook,
+        plain_restart.restart_server,
     ),
     footprint=footprint.of_upgrade,
     carries_phase_start=True,
     rollback_footprint=footprint.of_rollback,
+    restart_footprint=footprint.of_restart,
+    restarts=True,
     idle_footprint=footprint.of_idle_node,
     start_needs=next_start_needs,
     kept_paths=lambda db: start_needs(db.node),

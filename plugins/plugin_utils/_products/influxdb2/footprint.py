@@ -83,6 +83,12 @@ def of_rollback(facts: Facts) -> Iterator[str]:
     yield from _backfill_of_tasks(facts)
 
 
+def of_restart(facts: Facts) -> Iterator[str]:
+    yield Routine("Starts test servers on loopback ports, on empty directories")
+    yield from SNAPSHOT
+    yield from _backfill_of_tasks(facts)
+
+
 def of_idle_node(facts: Facts) -> Iterator[str]:
     node = facts.get("influxdb2_node") or {}
     if not is_backfill_pending(node):

@@ -12,7 +12,7 @@ from ..influxdb import full_backup
 from ..influxdb.kept_data import check_kept_data
 from ..influxdb.product import ready_probe
 from ..influxdb.start import start_needs
-from ..influxdb.steps import rollback, trial, upgrade
+from ..influxdb.steps import plain_restart, rollback, trial, upgrade
 from . import footprint
 from .checks import failing_tasks_message
 from .scope import PACKAGE, InfluxDB2
@@ -57,10 +57,15 @@ PRODUCT = Product(
         rollback.save_known_problems,
         change.prepare_rollback,
         change.restore,
+        plain_restart.record_restart_baseline,
+        plain_restart.stop_for_hook,
+        plain_restart.restart_server,
     ),
     footprint=footprint.of_upgrade,
     carries_phase_start=True,
     rollback_footprint=footprint.of_rollback,
+    restart_footprint=footprint.of_restart,
+    restarts=True,
     idle_footprint=footprint.of_idle_node,
     start_needs=next_start_needs,
     kept_paths=lambda db: start_needs(db.node),

@@ -21,7 +21,7 @@ from functools import partial
 
 from .....module_utils._errors import FleetError, problem_of
 from ...._ansible import console
-from ...._node import live_process, outage
+from ...._node import live_process, outage, restart
 from ...._node.gates import fail_on, poll, require_no_blockers
 from ...._records import Facts, Result
 from ...._records.change import Service
@@ -147,6 +147,7 @@ def _record_service(db: CloudantDb) -> None:
     require_no_blockers(fleet, lost_logins)
     announced = prediction.get("announced", [])
     options = {**db.service_options(fleet.backup_dir), "announced": announced, "clients": db.survey_options}
+    options.update(restart.baseline_options(fleet))
     if db.upgrading:
         db.host.call_later(NODE_SERVICE, state="recorded", **options)
     else:
@@ -159,6 +160,8 @@ def _needs_data_baseline(db: CloudantDb) -> bool:
         return False
     # A node that an earlier run has changed and not returned to service would be compared with itself.
     is_changed = db.next_version != db.replaced_version and same(db.response["version"], db.next_version)
+    if db.fleet.direction == "restart":
+        is_changed = db.swap_begun
     if db.is_single and db.node["resume"]:  # it serves before it is compared
         return not is_changed
     return db.up_status == "ok" or not is_changed
@@ -190,7 +193,8 @@ def settle_config(db: CloudantDb, version: str) -> None:
 
 def disable_debconf(db: CloudantDb) -> None:
     """Turn off the setup of the Debian package, and begin to count the outage."""
-    if db.is_couchdb and db.fleet.node["package_manager"] == "dpkg":
+    installs_package = db.is_couchdb and db.fleet.direction != "restart"
+    if installs_package and db.fleet.node["package_manager"] == "dpkg":
         # Otherwise the package's scripts reconfigure the node, or prompt forever for a cookie.
         result = _set_debconf(db, "none")
         previous_answers = result.get("previous") or {}

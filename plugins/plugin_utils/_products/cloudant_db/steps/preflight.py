@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ...._node import restart
 from ...._records.run import RunInfo, RunSettings
 from ...._steps.scope import flag
 from .. import preflight as checks
@@ -14,6 +15,7 @@ from ..scope import CloudantDb
 from ..weatherreport import weatherreport_findings, weatherreport_gaps
 from .couchdb import check_stopped_rollback
 from .flavours import FLAVOURS
+from .plain_restart import check_restart
 
 WEATHERREPORT = (
     'for bin in "${0%/*}"/../erts-*/bin; do PATH=$bin:$PATH; done; '
@@ -34,8 +36,10 @@ def preflight(db: CloudantDb) -> None:
     fleet = db.fleet
     node = db.node
     flavour = FLAVOURS[db.flavour]
+    if fleet.direction == "restart" and not db.is_couchdb:
+        raise restart.refuse("Cloudant Local")
     # _security costs a request for each database. An upgrade reads it for the backup, which a dry run never reaches.
-    cluster = db.query_cluster(security=fleet.direction == "upgrade" and _is_dry_run(db))
+    cluster = db.query_cluster(security=fleet.is_forward and _is_dry_run(db))
     db.balancer_pages = db.query_balancers()
     if fleet.direction == "recover":  # the state of other nodes must not block it
         return
@@ -58,6 +62,9 @@ def preflight(db: CloudantDb) -> None:
     if db.is_couchdb:
         fleet.findings += db.config.get("findings", [])
 
+    if fleet.direction == "restart":
+        check_restart(db)
+        return
     # The remaining checks are for a change that has not begun.
     if node["resume"]:
         return

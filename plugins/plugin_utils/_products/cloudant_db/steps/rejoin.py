@@ -149,7 +149,7 @@ def _observe_service(db: CloudantDb, clients: Result | None = None) -> None:
         fleet.backup_dir,
         accept=fleet.accept,
         clients=clients,
-        restarted=fleet.swap.get("outcome") == "swapped",
+        restarted=fleet.swap.get("outcome") in ("swapped", "restarted"),
     )
 
 

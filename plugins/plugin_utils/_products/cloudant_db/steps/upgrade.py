@@ -10,6 +10,7 @@ from .....module_utils._errors import FleetError
 from .....module_utils._runtime.layout import is_below
 from ...._node import live_process, outage
 from ...._node.gates import fail_on, require_no_blockers, require_swapped
+from ...._records import Result
 from ...._steps.errors import reason
 from ...cloudant.local import traffic_findings
 from ..formats import record
@@ -30,9 +31,7 @@ def back_up(db: CloudantDb) -> None:
     fleet = db.fleet
     is_resumed = bool(db.node["resume"])
     db.host.flush()  # the start of the phase may wait for the package manager
-    # These checks are repeated, because in a large fleet preflight may have run hours ago.
-    cluster = db.query_cluster(security=True)
-    require_no_blockers(fleet, of_cluster(cluster, excused=own_name(db.node)))
+    cluster = require_healthy_cluster(db)
     if not db.is_couchdb and not is_resumed:
         require_no_blockers(fleet, traffic_findings(db.balancer_pages, db.query_balancers(), is_off=True))
 
@@ -40,14 +39,25 @@ def back_up(db: CloudantDb) -> None:
     paths = [db.etc_dir, *mounted, *db.node["service"]["unit_files"]]
     # A resumed change keeps the copies and the record from before its interruption.
     fleet.back_up_files_later(paths, attempt=None if is_resumed else fleet.run.id)
-    if is_resumed:
-        db.record = {}
-    else:
-        db.record = record(cluster)
-        db.host.write_json(f"{fleet.backup_dir}/cluster.json", db.record)
+    record_cluster(db, cluster)
     db.host.flush()
     fleet.record_backup("configuration")
     fleet.phase_detail = f"files copied: {fleet.backup['files']}; members, _security and disk formats recorded"
+
+
+def require_healthy_cluster(db: CloudantDb) -> Result:
+    """Repeat the checks of preflight, which in a large fleet may have run hours ago. Return the cluster's state."""
+    cluster = db.query_cluster(security=True)
+    require_no_blockers(db.fleet, of_cluster(cluster, excused=own_name(db.node)))
+    return cluster
+
+
+def record_cluster(db: CloudantDb, cluster: Result) -> None:
+    if db.node["resume"]:
+        db.record = {}
+    else:
+        db.record = record(cluster)
+        db.host.write_json(f"{db.fleet.backup_dir}/cluster.json", db.record)
 
 
 def load_state(db: CloudantDb) -> None:

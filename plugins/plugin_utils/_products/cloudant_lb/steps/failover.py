@@ -21,7 +21,7 @@ import shlex
 
 from .....module_utils._errors import FleetError
 from .....module_utils._evidence import not_checked
-from ...._node import outage
+from ...._node import outage, restart
 from ...._node.gates import fail_on, poll
 from ...._records import Facts, Result
 from ...._records.balancer import HttpInfo, HttpWatch
@@ -94,7 +94,7 @@ def _record_baseline(lb: Balancer) -> None:
     planned = fleet.plan_node
     error = lb.own_state["error"]
     # Only an upgrade is refused: a rollback may be the cure for statistics that fail.
-    if error and fleet.direction == "upgrade" and not fleet.failure:
+    if error and fleet.is_forward and not fleet.failure:
         problem = f"The servers behind this balancer cannot be recorded: {error}"
         raise FleetError(problem, remedy="fix that and run again. The balancer serves as before")
     _observe_service(lb, "recorded", fleet.backup_dir)
@@ -106,6 +106,8 @@ def _record_baseline(lb: Balancer) -> None:
     }
     mark = records.mark(lb.own_state, lb.alone, change)
     mark["backup_id"] = planned["backup_id"]
+    if fleet.direction == "restart":
+        mark.update(records.servers_after_restart(lb.own_state, lb.node["edited"].get("servers", [])))
     if error:
         mark["lacks_servers"] = True
     lb.mark = mark
@@ -115,7 +117,8 @@ def _note_in_journal(lb: Balancer) -> None:
     fleet = lb.fleet
     detail = "out of service"
     if lb.mark["keepalived"]:
-        detail += ", keepalived is stopped: the same command or recover starts it again"
+        remedy = "the same command" if fleet.direction == "restart" else "the same command or recover"
+        detail += f", keepalived is stopped: {remedy} starts it again"
     event = {"phase": fleet.phase_entered, "state": "note", "detail": detail, "data": lb.mark}
     lb.host.call(NODE_JOURNAL, state_dir=fleet.state_dir, run_id=fleet.run.id, **event)
 
@@ -225,13 +228,8 @@ def _observe_service(lb: Balancer, state: str, backup_dir: str) -> None:
     lb.fleet.service = lb.host.call(
         NODE_SERVICE,
         state=state,
-        product="haproxy",
-        service=lb.service,
-        program=lb.program,
-        config=lb.config,
-        url=lb.endpoint["stats_url"] or None,
-        ca_path=lb.ca_path or None,
-        timeout=5,
+        **lb.service_options,
+        **restart.baseline_options(lb.fleet),
         backup_dir=backup_dir,
         restarted=state == "compared",  # by the failover, at least
         accept=lb.fleet.accept,

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ansible.errors import AnsibleUndefinedVariable
 
-from ...._node import live_process
+from ...._node import live_process, restart
 from ...._node.inventory import name_for
 from ...._node.packages import describe_target
 from ...._node.readiness import PROBE_SECONDS
@@ -21,6 +21,7 @@ from .. import detection, peers
 from ..preflight import resuming_balancers, upgrade_findings
 from ..scope import Balancer
 from .flavours import VERSION_FILE, flavour, node_info
+from .plain_restart import check_restart
 
 LIST_ADDRESSES = ["ip", "-o", "addr", "show"]
 FIND_KEEPALIVED = ["pgrep", "-x", "keepalived"]
@@ -115,10 +116,15 @@ def _peer_setting(peer: Facts, name: str, default: str) -> str:
 def preflight(lb: Balancer) -> None:
     """Set fleet_findings for the run's direction, and note whether the balancer has no serving peer."""
     fleet = lb.fleet
+    if fleet.direction == "restart" and lb.flavour == "cloudant":
+        raise restart.refuse("Cloudant Local")
     if lb.stats_url:
         query_balancers(lb)
     if fleet.direction == "upgrade":
         _check_upgrade(lb)
+    elif fleet.direction == "restart":
+        _check_upgrade(lb)  # of a balancer that has its target, so only its health
+        check_restart(lb)
     elif fleet.direction == "rollback" and not fleet.recovery["unfinished"]:  # or else the balancer may be down
         fleet.findings = flavour(lb).rollback_findings()
     lb.alone = fleet.has_finding("last-balancer")

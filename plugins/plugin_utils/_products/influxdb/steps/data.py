@@ -39,6 +39,8 @@ from ..verification import (
     stale_baseline,
 )
 
+HIDDEN = "data_hidden"
+"""Marks the fingerprint of a restart that gives the server other directories, as the operator has accepted."""
 STALE = "lacks_later_writes"
 """Marks the fingerprint from before an upgrade that also serves its rollback."""
 
@@ -221,11 +223,23 @@ def _mark_stale(db: InfluxServer, path: str) -> None:
 
 def compare(db: InfluxServer, backup_dir: str) -> Verification:
     """Compare the data with the baseline of a change."""
+    if db.fleet.direction == "restart" and not db.uses_snapshot and _is_hidden(db, backup_dir):
+        difference = "The server now uses other directories, so its data was not compared"
+        return {
+            "level": "metadata",
+            "differences": [difference],
+            "sentence": "data not compared",
+            "differences_accepted": True,
+        }
     verified = db.host.call("influxdb_data_verify", backup_dir=backup_dir, **_read_options(db))
     by_query: Verification = {}
     if verified["needs_fingerprint"]:
         by_query = _compare_by_query(db, backup_dir, has_snapshot=bool(verified["comparison"]))
     return combined(verified["comparison"], by_query, db.fleet.accept)
+
+
+def _is_hidden(db: InfluxServer, backup_dir: str) -> bool:
+    return HIDDEN in read_note(db.host.slurp(f"{backup_dir}/fingerprint.json"))
 
 
 def _compare_by_query(db: InfluxServer, backup_dir: str, has_snapshot: bool) -> Verification:

@@ -33,6 +33,7 @@ from ..trial import trial_outcome
 from ..verification import restore_findings
 from . import data, lost_metadata, preview
 from .clients import check_clients
+from .plain_restart import check_restart
 from .restart import compare_edited_config
 from .service import carry_back_config, compare_unverified_change
 from .trial import check_data_and_plan_trial, note_missing_trial
@@ -43,6 +44,9 @@ COPY_SEARCH_DEPTH = 6
 def preflight(db: InfluxDB) -> None:
     """Set the findings for the run's direction."""
     fleet = db.fleet
+    if fleet.direction == "restart":
+        check_restart(db)
+        return
     is_upgrade = fleet.direction == "upgrade"
     compare_edited_config(db)
     if is_upgrade and not fleet.is_at_target(db.node["version"]):

@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from .....module_utils._runtime.current import encode
 from .....module_utils._verdict import objection
-from ...._node import outage, packages
+from ...._node import outage, packages, restart
 from ...._node.gates import fail_on
 from ...._records import Facts
 from ...._records.change import SnapshotPlan
@@ -163,7 +163,7 @@ def verify_data(db: InfluxDB) -> None:
     """Compare the data of a node that has changed, and set fleet_fingerprint. Fail on a difference or an unaccepted gap."""
     fleet = db.fleet
     if fleet.plan_node["state"] == "upgrade":
-        comparison = data.compare(db, fleet.backup_dir)
+        comparison = restart.with_accepted_loss(fleet, data.compare(db, fleet.backup_dir))
         data.mark_verified(db, fleet.backup_dir, comparison)
         fleet.fingerprint = comparison
     else:

@@ -26,7 +26,7 @@ def check_data(db: InfluxDB2, trial_follows: bool) -> None:
         _estimate_conversion(db)
         make_error(db, "field-conflict")  # every index is rebuilt
     snapshot = db.data_check["snapshot"]
-    if not snapshot["fits"] and fleet.direction == "upgrade":
+    if not snapshot["fits"] and fleet.is_forward:
         cause = f"{snapshot['path']} has too little disk space for it"
         fleet.findings += [checks.snapshot_required(cause, "free some")]
 

@@ -75,7 +75,7 @@ def _load_saved_servers(db: InfluxDB2, node: Node2) -> None:
     """Set servers to both sides of the change that this run may finish or undo. A new upgrade plans its own."""
     recovery = db.fleet.recovery
     change = recovery["unfinished"]
-    if not change and db.fleet.direction != "upgrade":
+    if not change and not db.fleet.is_forward:
         change = recovery["last"]
     if change:
         db.servers = dict(node["changes"].get(change["id"], {}))

@@ -30,6 +30,7 @@ from ...._toml import mask, slurp_text
 from ...influxdb.checks import check
 from ...influxdb.preflight import resumable, rollback_source
 from ...influxdb.steps.clients import check_clients
+from ...influxdb.steps.plain_restart import check_server
 from ...influxdb.steps.restart import compare_edited_config
 from ...influxdb.steps.service import compare_unverified_change
 from ...influxdb.steps.trial import check_data_and_plan_trial, note_missing_trial
@@ -50,8 +51,11 @@ TOKEN_HASHING = {"kind": "settings", "name": "use-hashed-tokens"}
 
 def preflight(db: InfluxDB2) -> None:
     """Set the findings for the run's direction."""
-    compare_edited_config(db)
     fleet = db.fleet
+    if fleet.direction == "restart":
+        _check_restart(db)
+        return
+    compare_edited_config(db)
     node = db.node
     if fleet.direction != "upgrade":
         check_rollback(db)
@@ -65,6 +69,19 @@ def preflight(db: InfluxDB2) -> None:
     if db.unverified:
         compare_unverified_change(db)
     note_missing_trial(db)
+
+
+def _check_restart(db: InfluxDB2) -> None:
+    node = db.node
+    server = {"package": node["package"]["name"], "config_path": node["config_path"], "settings": node["settings"]}
+    db.servers = {"old": server, "new": server, "announced": []}
+    check_server(db, _health_findings(db), partial(_check_data_for_restart, db))
+
+
+def _check_data_for_restart(db: InfluxDB2) -> None:
+    db.fleet.findings += checks.metadata_findings(db.node, db.node["version"])
+    db.fleet.findings += checks.option_findings("metadata", db.verify_method)
+    check_data(db, trial_follows=False)
 
 
 def _has_change(db: InfluxDB2) -> bool:

@@ -1,0 +1,5 @@
+---
+- name: Restart
+  ansible.builtin.import_playbook: dbfleet.upgrade.restart
+  vars:
+    fleet_hosts: influxdb

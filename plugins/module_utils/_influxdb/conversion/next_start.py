@@ -1,0 +1,67 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the next start of InfluxDB 2 would change, and whether it would succeed."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from ..._host.command import PATH
+from ..._runtime.host import Limits
+from ..._service import listeners, rule
+from ..._typing import Any, Dict, List  # noqa: F401
+from ..observe import pending
+from ..server import rehearsal
+from ..server import settings as v1_settings
+from ..v2 import settings
+
+START_SECONDS = 60
+CLOSES = {v1_settings.METRICS: "metrics-disabled", v1_settings.PROFILE: "pprof-disabled"}
+"""The setting that refuses each request without credentials."""
+
+
+def differences(now, reported, configured, directory):
+    # type: (Dict[str, Any], Dict[str, Any], Dict[str, str], str) -> List[rule.Difference]
+    """Return how a start with some settings would differ. reported: those that the server reports."""
+    found = pending.setting_differences(pending.running_v2(reported, directory), configured)
+    changed = [difference.name for difference in found]
+    if "http-bind-address" in changed and "listeners" in now:
+        host, _colon, port = configured["http-bind-address"].rpartition(":")
+        name = listeners.name_of("TCP", port)
+        running = {name: now["listeners"].get(name, "")}
+        found += pending.listener_differences(running, {name: host.strip("[]") or "::"})
+    for request, setting in sorted(CLOSES.items()):
+        access = rule.REFUSED if configured.get(setting) == "true" else rule.ALLOWED
+        observed = now.get("anonymous", {}).get(request)
+        if setting in changed and observed not in (None, access):
+            found.append(rule.Difference("anonymous", request, observed, access))
+    return found
+
+
+class TestServer(rehearsal.Sandbox):
+    """A server with the service's settings, except those that lead to its files and its port."""
+
+    is_up = listens = rehearsal.V2_ADDRESS
+
+    def problem(self, environment):
+        # type: (Dict[str, str]) -> str
+        """Start the server in the environment of the service's next start. Return why that has failed, or ""."""
+        isolating = {"http-bind-address": "127.0.0.1:0", "log-level": "info", "reporting-disabled": "true"}
+        for name in ("bolt-path", "sqlite-path", "engine-path", "pid-file"):
+            isolating[name] = os.path.join(self.directory, name)
+        variables = dict(environment, PATH=PATH, HOME=self.directory)
+        configured = settings.read(self.command, environment, self)
+        for name in ("tls-cert", "tls-key"):  # as absolute paths, because the working directory differs
+            isolating[name] = configured.get(name, "")
+        variables.update({settings.variable(name): value for name, value in isolating.items() if value})
+        self.launch([], variables, Limits(START_SECONDS + rehearsal.ORPHAN_MARGIN, 0))
+        try:
+            if not self.wait(START_SECONDS):
+                return "it was not up after {0} seconds".format(START_SECONDS)
+        except rehearsal.Exited as error:
+            return str(error.facts["cause"])
+        return ""

@@ -1,0 +1,127 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decides whether a running server needs a restart, and whether that would be safe. The server is not touched.
+
+It needs one if a program or library was replaced, a setting differs from what the next start would have, or a file that
+only a start reads was changed. Such a file counts even if no difference shows, because no server reports all its settings.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import re
+
+from .._errors import FleetError, name_list, problem_of
+from .._evidence import finding, unknown
+from .._host import service_info, staleness
+from .._typing import Any, Dict, List, Type  # noqa: F401
+from . import access, rule
+from .observer import Observer  # noqa: F401
+
+LISTED = 5
+DATA_HIDDEN = "data-hidden"
+_LOCATES_DATA = re.compile(r"\[(meta|data)\] (wal-)?dir$|(bolt|sqlite|engine)-path$|store$|\[couchdb\] database_dir$")
+_CONNECTS_PEERS = re.compile(r"vm\.args -(s?name|setcookie|proto_dist)$")
+_ERLANG_NAME = re.compile(r"vm\.args -s?name$")
+
+
+def pending(observer_class, params, _check_mode):
+    # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
+    """Return the reasons for a restart, the findings against it, and the differences that it is to make."""
+    observer = observer_class(params, {})
+    now = observer.observe()
+    if not observer.processes:
+        raise FleetError("No process of {0} was found".format(params["program"]), remedy="start it with its service")
+    errors = list(now["errors"])
+    differences = []  # type: List[rule.Difference]
+    try:
+        differences = observer.pending_differences(now)
+    except FleetError as error:
+        errors.append(problem_of(error))
+    findings = _findings(differences, params["has_peers"])
+    if errors:
+        remedy = "fix the cause and run again, or add {0} to fleet_accept".format(rule.UNOBSERVED)
+        findings.append(unknown(rule.UNOBSERVED, "what a restart would change", "; ".join(errors), remedy, subjects=[]))
+    return {
+        "changed": False,
+        "reasons": _reasons(observer, differences),
+        "findings": findings,
+        "announced": [{"kind": difference.kind, "name": difference.name} for difference in differences],
+        "is_complete": not errors,
+    }
+
+
+def test_start(observer_class, params, _check_mode):
+    # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
+    """Start a second server with the next start's settings, without data. Return why it has failed, or ""."""
+    return {"changed": False, "problem": observer_class(params, {}).test_start()}
+
+
+def _reasons(observer, differences):
+    # type: (Observer, List[rule.Difference]) -> List[str]
+    reasons = []
+    settings = [difference for difference in differences if difference.kind in ("settings", "administrators")]
+    if settings:
+        reasons.append("Not in force: " + _listed(settings))
+    # A reload replaces some processes, and those have read the files again.
+    newest = observer.processes[-1]["pid"]
+    changed = staleness.changed_files(observer.files_read_at_start() + _unit_files(observer), newest)
+    if changed:
+        reasons.append("Changed since the start: " + name_list(changed, LISTED))
+    replaced = staleness.replaced_files([process["pid"] for process in observer.processes])
+    if replaced:
+        reasons.append("Replaced since the start: " + name_list(replaced, LISTED))
+    return reasons
+
+
+def _unit_files(observer):
+    # type: (Observer) -> List[str]
+    """Return the files that define the service, except those that a run itself edits after a start."""
+    paths = service_info.service_files(observer.service)
+    return [path for path in paths if "dbfleet" not in path and not path.startswith(("/run/", "/etc/init.d/"))]
+
+
+def _listed(differences):
+    # type: (List[rule.Difference]) -> str
+    return name_list([rule.describe(difference) for difference in differences], LISTED)
+
+
+def _findings(differences, has_peers):
+    # type: (List[rule.Difference], bool) -> List[Dict[str, Any]]
+    """Return the findings for what is more than a changed setting. The operator has asked for that."""
+    findings = rule.blockers([difference for difference in differences if _is_harmful(difference)])
+    settings = [difference for difference in differences if difference.kind == "settings"]
+    widening = [setting for setting in settings if access.may_widen(setting.name, setting.after)]
+    if widening:
+        findings.append(_blocker("access-settings", "Settings may admit more clients", widening, "undo them"))
+    hiding = [setting for setting in settings if _LOCATES_DATA.match(setting.name)]
+    if has_peers:
+        isolating = [setting for setting in settings if _CONNECTS_PEERS.match(setting.name)]
+        if isolating:
+            message = "After its restart, the node could not rejoin its cluster: " + _listed(isolating)
+            remedy = "undo that. Such a change needs a stop of the whole cluster"
+            findings.append(finding("restart-isolates", "error", message, remedy))
+    else:  # the shard maps name the node
+        hiding += [setting for setting in settings if _ERLANG_NAME.match(setting.name)]
+    if hiding:
+        findings.append(_blocker(DATA_HIDDEN, "The server would no longer serve its data", hiding, "undo that"))
+    return findings
+
+
+def _is_harmful(difference):
+    # type: (rule.Difference) -> bool
+    breaks_handshake = difference.kind == "tls" and (difference.after or "").startswith(rule.FAILS)
+    return breaks_handshake or rule.finding_id(difference) != "service-changed"
+
+
+def _blocker(id_, problem, differences, remedy):
+    # type: (str, str, List[rule.Difference], str) -> Dict[str, Any]
+    message = "{0}: {1}".format(problem, _listed(differences))
+    remedy = "{0}, or add {1} to fleet_accept".format(remedy, id_)
+    return finding(id_, "blocker", message, remedy, subjects=[rule.describe(change) for change in differences])
+
+
+STATES = {"pending": pending, "tested": test_start}

@@ -1,0 +1,95 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Restarts a node of Apache CouchDB. It leaves service, is verified and returns as in an upgrade."""
+
+from __future__ import annotations
+
+from .....module_utils._errors import FleetError
+from ...._node import restart
+from ...._records import Facts
+from ...._steps.errors import reason
+from ..configuration import ready_probe
+from ..scope import PROGRAM, CloudantDb
+from . import upgrade
+from .couchdb import check_maintenance
+from .maintenance import IN_MAINTENANCE, record_outage
+
+_ADVICE_FOR_UPGRADES = " Fix the cause"
+"""Where the values of fleet_safe_state go on to name the playbook recover."""
+
+
+def check_restart(db: CloudantDb) -> None:
+    """Decide whether the node is restarted, and check that it can leave service and start again if so."""
+    fleet = db.fleet
+    if db.node["resume"] and not restart.is_unfinished(fleet):  # the engine refuses it
+        return
+    pending: Facts = {}
+    if _is_running(db):
+        pending = _ask(db, "pending", target={"version": db.node["running"]}, has_peers=db.has_peers)
+    if not restart.decide(fleet, pending):
+        return
+    restart.add_start_problem(fleet, _start_problem(db))
+    if _is_running(db) and not db.node["resume"]:
+        check_maintenance(db)
+
+
+def _is_running(db: CloudantDb) -> bool:
+    return bool(db.node["server"] and db.node["service"]["active"])
+
+
+def _ask(db: CloudantDb, state: str, **options: object) -> Facts:
+    return db.observe_service(state, db.fleet.backup_dir_of(restart.change_id(db.fleet)), **options)
+
+
+def _start_problem(db: CloudantDb) -> str:
+    if not _is_running(db):  # the test takes the runtime's arguments from the running server
+        return ""
+    return str(_ask(db, "tested")["problem"])
+
+
+def record_restart_baseline(db: CloudantDb) -> None:
+    """Require a healthy cluster, and record its state. The node's own baselines follow, directly before its drain."""
+    restart.require_start(db.fleet, _start_problem(db))
+    restart.begin(db.fleet)
+    upgrade.record_cluster(db, upgrade.require_healthy_cluster(db))
+    db.fleet.phase_detail = "members and _security recorded"
+
+
+def prepare_plain_restart(db: CloudantDb) -> None:
+    db.upgrading = True
+    db.next_version = db.fleet.plan_node["to"]
+    upgrade.load_state(db)
+
+
+def _swap_options(db: CloudantDb) -> Facts:
+    single = None
+    if db.is_single:
+        single = {"baseline": {**db.baseline_options, "password": None}, "password": db.admin_password or None}
+    return {
+        "service": db.service,
+        "log_file": db.log_file or None,
+        "ready": ready_probe(db.local_address, "", db.ready_timeout),
+        "couchdb": single,
+    }
+
+
+def stop_for_hook(db: CloudantDb) -> None:
+    if db.has_peers:
+        db.fleet.safe_state = IN_MAINTENANCE
+    restart.stop_for_hook(db.fleet, **_swap_options(db))
+
+
+def restart_server(db: CloudantDb) -> None:
+    restart.start(db.fleet, PROGRAM, **_swap_options(db))
+    db.next_version = db.fleet.plan_node["to"]
+
+
+def fail_restart(db: CloudantDb) -> None:
+    """Fail with the failed task's reason, and say in which state the node stays."""
+    fleet = db.fleet
+    fleet.safe_state = fleet.safe_state.partition(_ADVICE_FOR_UPGRADES)[0]
+    if fleet.safe_state:
+        record_outage(db)
+    raise FleetError(reason(db.variables["ansible_failed_result"]))

@@ -1,0 +1,62 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Restarts HAProxy. It fails over, is verified and fails back as in an upgrade."""
+
+from __future__ import annotations
+
+import posixpath
+
+from .....module_utils._errors import FleetError
+from ...._node import restart
+from ...._node.changes import downtime
+from ...._records import Facts
+from ...._steps.modules import HAPROXY_CONFIG_INFO, NODE_SERVICE
+from ..preflight import last_balancer, resuming_balancers
+from ..scope import Balancer
+
+OUT_OF_SERVICE = " The balancer stays out of service, with keepalived stopped."
+
+
+def check_restart(lb: Balancer) -> None:
+    """Decide whether the balancer is restarted, and check that it can start and that a peer can take over if so."""
+    fleet = lb.fleet
+    pending: Facts = {}
+    if lb.node["service"]["active"]:
+        pending = lb.host.call(NODE_SERVICE, state="pending", **lb.service_options)
+    if not restart.decide(fleet, pending):
+        return
+    restart.add_start_problem(fleet, lb.node["config_error"])
+    if lb.states:
+        resuming = resuming_balancers([state["name"] for state in lb.states], lb.host.hostvars)
+        fleet.findings += last_balancer(lb.states, resuming)
+
+
+def record_restart_baseline(lb: Balancer) -> None:
+    """Validate the configuration again. The baseline itself is recorded directly before the failover."""
+    pid = lb.node["service"]["pid"] or None
+    result = lb.host.call(HAPROXY_CONFIG_INFO, service=lb.service, program=lb.program, config=lb.config, pid=pid)
+    restart.require_start(lb.fleet, result["error"])
+    restart.begin(lb.fleet)
+    lb.fleet.phase_detail = "configuration validated"
+
+
+def _swap_options(lb: Balancer) -> Facts:
+    return {"service": lb.service, "ready": {**lb.ready_probe, "timeout": lb.ready_timeout}}
+
+
+def stop_for_hook(lb: Balancer) -> None:
+    restart.stop_for_hook(lb.fleet, **_swap_options(lb))
+
+
+def restart_server(lb: Balancer) -> None:
+    fleet = lb.fleet
+    restart.start(fleet, posixpath.basename(lb.program), **_swap_options(lb))
+    fleet.phase_detail = f"{fleet.plan_node['to']} serves, down for {downtime(fleet.swap)}"
+
+
+def fail_restart(lb: Balancer) -> None:
+    if lb.is_out:
+        raise FleetError(lb.error + OUT_OF_SERVICE)
+    raise FleetError(lb.error)

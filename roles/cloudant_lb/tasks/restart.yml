@@ -1,0 +1,47 @@
+---
+- name: Start monitoring the virtual address
+  dbfleet.upgrade.fleet_step: {step: cloudant_lb.start_watch}
+
+- name: Restart while a peer serves
+  block:
+    - name: Take the balancer out of service
+      ansible.builtin.include_tasks: leave_service.yml
+
+    - name: Stop the server if the hook is due
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.stop_for_hook}
+
+    - name: Run the while_stopped hook
+      ansible.builtin.include_role:
+        name: dbfleet.upgrade.fleet
+        tasks_from: hook
+        rolespec_validate: false
+      vars:
+        fleet_hook: while_stopped
+      when: fleet_runs_stop_hook
+
+    - name: Restart the server
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.restart_server}
+
+    - name: Return the balancer to service
+      ansible.builtin.include_tasks: return_to_service.yml
+
+    - name: Note if the virtual address did not fail back
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.note_moved_address}
+  rescue:
+    - name: Record the error
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.record_error}
+
+    - name: Undo the failover
+      block:
+        - name: Return the balancer to service if only the failover has failed
+          ansible.builtin.include_tasks: return_to_service.yml
+          when: fleet_swap | length == 0 and cloudant_lb_mark | length > 0
+      rescue:
+        - name: Append the error
+          dbfleet.upgrade.fleet_step: {step: cloudant_lb.record_error}
+
+    - name: Report the failure and the balancer's state
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.fail_restart}
+  always:
+    - name: Stop monitoring the virtual address
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.stop_watch}

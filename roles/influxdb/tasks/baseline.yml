@@ -1,0 +1,3 @@
+---
+- name: Test the start again, and record the state to compare with
+  dbfleet.upgrade.fleet_step: {step: influxdb.record_restart_baseline}

@@ -1,0 +1,15 @@
+---
+- name: Stop the server if the hook is due
+  dbfleet.upgrade.fleet_step: {step: influxdb2.stop_for_hook}
+
+- name: Run the while_stopped hook
+  ansible.builtin.include_role:
+    name: dbfleet.upgrade.fleet
+    tasks_from: hook
+    rolespec_validate: false
+  vars:
+    fleet_hook: while_stopped
+  when: fleet_runs_stop_hook
+
+- name: Restart the server
+  dbfleet.upgrade.fleet_step: {step: influxdb2.restart_server}

@@ -1,0 +1,114 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import shutil
+import subprocess
+import time
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy import unloaded
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import next_start
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.rule import Difference
+
+
+class Server(object):
+    """A real process with its own program and configuration file."""
+
+    def __init__(self, directory):
+        self.program = os.path.join(directory, "sleep")
+        self.config = os.path.join(directory, "conf")
+        shutil.copy("/bin/sleep", self.program)
+        self.edit()
+        time.sleep(0.05)
+        self.process = subprocess.Popen([self.program, "60"])
+        time.sleep(0.1)
+
+    def edit(self):
+        with open(self.config, "w") as stream:
+            stream.write("a = 1")
+        os.utime(self.config, (1, 1))  # as a copy that keeps its time
+
+    def pending(self, differences=(), has_peers=False):
+        pid = self.process.pid
+
+        class Fixed(Observer):
+            def __init__(self, params, _baseline):
+                self.params = params
+                self.service = {"unit_files": [], "scripts": [], "environment_files": []}
+                self.processes = [{"pid": pid}]
+
+            def observe(self):
+                return {"errors": []}
+
+            def pending_differences(self, now):
+                if isinstance(differences, FleetError):
+                    raise differences
+                return list(differences)
+
+        return next_start.pending(Fixed, {"config": self.config, "has_peers": has_peers}, False)
+
+
+@pytest.fixture
+def server(tmp_path_factory, monkeypatch):
+    monkeypatch.setattr(next_start.staleness, "TEMPORARY", ("/memfd:",))  # the test's own directory is temporary
+    running = Server(str(tmp_path_factory.mktemp("server")))
+    yield running
+    running.process.kill()
+    running.process.wait()
+
+
+def test_an_unchanged_server_needs_no_restart(server):
+    result = server.pending()
+    assert (result["reasons"], result["findings"], result["is_complete"]) == ([], [], True)
+
+
+def test_an_edited_file_and_a_replaced_program_are_reasons(server):
+    server.edit()
+    shutil.copy("/bin/sleep", server.program + ".new")
+    os.rename(server.program + ".new", server.program)
+    expected = ["Changed since the start: " + server.config, "Replaced since the start: " + server.program]
+    assert server.pending()["reasons"] == expected
+
+
+@pytest.mark.parametrize(
+    ("difference", "has_peers", "ids"),
+    [
+        (("settings", "[http] max-row-limit", "0", "9"), False, []),
+        (("settings", "[http] auth-enabled", "false", "true"), False, []),
+        (("settings", "[http] auth-enabled", "true", "false"), False, ["access-settings"]),
+        (("settings", "[data] wal-dir", "/a", "/b"), False, ["data-hidden"]),
+        (("settings", "engine-path", "/a", "/b"), False, ["data-hidden"]),
+        (("settings", "[couchdb] database_dir", "/a", "/b"), True, ["data-hidden"]),
+        (("settings", "vm.args -name", "a@x", "b@x"), False, ["data-hidden"]),
+        (("settings", "vm.args -name", "a@x", "b@x"), True, ["restart-isolates"]),
+        (("listeners", "TCP port 8088", "127.0.0.1", "::"), False, ["access-network"]),
+        (("listeners", "TCP port 8088", "::", None), False, []),
+        (("anonymous", "a query", "refused", "allowed"), False, ["access-anonymous"]),
+    ],
+)
+def test_only_a_harmful_difference_is_refused(server, difference, has_peers, ids):
+    result = server.pending([Difference(*difference)], has_peers)
+    assert [finding["id"] for finding in result["findings"]] == ids
+    assert result["announced"] == [{"kind": difference[0], "name": difference[1]}]
+    assert bool(result["reasons"]) == (difference[0] == "settings")
+
+
+def test_settings_that_cannot_be_compared_are_no_pass(server):
+    result = server.pending(FleetError("no answer"))
+    assert ([finding["id"] for finding in result["findings"]], result["is_complete"]) == (["service-unchecked"], False)
+
+
+def test_the_addresses_and_certificates_of_haproxy():
+    text = "frontend a\n bind :80,127.0.0.1:81\n bind ipv6@:80\n bind lb.test:443 ssl crt /etc/a.pem"
+    sections = unloaded.sections_of(text)
+    assert unloaded.bound_addresses(sections) == {80: ["0.0.0.0", "::"], 81: ["127.0.0.1"]}
+    assert unloaded.tls_files(sections) == ["/etc/a.pem"]
