@@ -94,6 +94,8 @@ def _playbook_for(role: str, entry: str) -> str:
     """Return the playbook that runs an entry point."""
     if "rollback" in entry:
         return "rollback"
+    if entry in ("baseline", "restart") and role != "influxdb_legacy":
+        return "restart"
     if entry == "remote":
         return "recover"
     if entry == "status":
@@ -112,7 +114,7 @@ def _is_prepared(role: str, entry: str, fleet: Fleet) -> bool:
         return _is_engine_prepared(entry, fleet)
     if role == "influxdb_rehearse":
         return "fleet_run" in fleet.run.variables
-    if role in ("backup", "restore"):
+    if role == "restore":
         return fleet.variables.get("fleet_direction") == role
     return True
 
