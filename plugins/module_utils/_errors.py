@@ -18,8 +18,8 @@ import errno
 import os
 import re
 
+from . import _annotations as t  # noqa: F401
 from ._payload import compile_once
-from ._typing import Any, Callable, Dict, Iterable, List, Mapping, Optional  # noqa: F401
 
 # Every module imports this file before most of its other code.
 compile_once()
@@ -48,7 +48,7 @@ class FleetError(Exception):
     """
 
     def __init__(self, found, expected=None, remedy=None, **facts):
-        # type: (str, Optional[str], Optional[str], Any) -> None
+        # type: (str, t.Optional[str], t.Optional[str], t.Any) -> None
         parts = [found]
         if expected:
             parts.append("Expected: " + expected)
@@ -58,7 +58,7 @@ class FleetError(Exception):
         self.problem = found.rstrip(".")
         self.expected = (expected or "").rstrip(".")
         self.remedy = (remedy or "").rstrip(".")
-        self.facts = facts  # type: Dict[str, Any]
+        self.facts = facts  # type: dict[str, t.Any]
 
     @property
     def description(self):
@@ -69,12 +69,12 @@ class FleetError(Exception):
         return self.problem + ". Expected: " + self.expected
 
     def with_facts(self, **facts):
-        # type: (Any) -> FleetError
+        # type: (t.Any) -> FleetError
         """Return an error with the same text and these facts."""
         return FleetError(self.problem, self.expected, self.remedy, **facts)
 
     def fields(self, key="msg"):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         """Return the items with which a result or a fact carries this error to error_in()."""
         fields = {key: self.args[0]}
         if self.expected or self.remedy:
@@ -83,7 +83,7 @@ class FleetError(Exception):
 
 
 def error_in(record, default="no reason was given", key="msg"):
-    # type: (Mapping[str, Any], str, str) -> FleetError
+    # type: (t.Mapping[str, t.Any], str, str) -> FleetError
     """Return the error that a result or a fact carries. Any other message, such as Ansible's, is all problem."""
     message = "%s" % (record.get(key) or default,)  # % keeps unicode on Python 2
     parts = record.get(key + "_parts")
@@ -109,7 +109,7 @@ def is_full(error):
 
 
 def full_disk_error(error, paths):
-    # type: (Any, Iterable[Any]) -> FleetError
+    # type: (t.Any, t.Iterable[t.Any]) -> FleetError
     """Return the error for an is_full() one. A failed write has no file name, so paths has the candidates.
 
     Values in paths that are no absolute paths are ignored.
@@ -141,7 +141,7 @@ def _mount_point(path):
 
 
 def execute_operation(execute, params, check_mode):
-    # type: (Callable[[Dict[str, Any], bool], Dict[str, Any]], Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (t.Callable[[dict[str, t.Any], bool], dict[str, t.Any]], dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return execute(params, check_mode). A full disk raises FleetError."""
     try:
         return execute(params, check_mode)
@@ -152,7 +152,7 @@ def execute_operation(execute, params, check_mode):
 
 
 def split_remedy(text):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Lay out a text that has no fields, such as a node's joined reasons, as a description and a remedy.
 
     This is only for display. A text without the label stays whole, so nothing may depend on the result.
@@ -170,7 +170,7 @@ def abridged(text):
 
 
 def name_list(names, most=10):
-    # type: (List[str], int) -> str
+    # type: (list[str], int) -> str
     """Join the first names for a message, and count the rest."""
     # The table of paths is read without Ansible too (make real).
     from ansible.module_utils.common.text.converters import to_native
@@ -182,7 +182,7 @@ def name_list(names, most=10):
 
 
 def run_module(execute, argument_spec, **options):
-    # type: (Callable[[Dict[str, Any], bool], Dict[str, Any]], Dict[str, Any], Any) -> None
+    # type: (t.Callable[[dict[str, t.Any], bool], dict[str, t.Any]], dict[str, t.Any], t.Any) -> None
     """Parse a module's arguments, and exit with the result of execute(params, check_mode) or with its FleetError."""
     from ansible.module_utils.basic import AnsibleModule
 
@@ -205,7 +205,7 @@ def run_module(execute, argument_spec, **options):
 
 
 def without_aliases(params, argument_spec):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
     """Return validated parameters under their own names only.
 
     Ansible also keeps the alias that was used. Code that stores parameters without "password" would store it under
@@ -221,7 +221,7 @@ def without_aliases(params, argument_spec):
 
 
 def without_secrets(result, params, secrets):
-    # type: (Dict[str, Any], Dict[str, Any], Iterable[str]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any], t.Iterable[str]) -> dict[str, t.Any]
     """Return a module's result with its invocation, masked in place of Ansible's no_log masking."""
     masker = _Masker(secrets, is_failure=bool(result.get("failed")))
     masked = masker.mask_result(result, key="", in_message=False)
@@ -232,7 +232,7 @@ class _Masker(object):
     """Masks secrets in the nested values of one result. is_failure: whether the module has failed."""
 
     def __init__(self, secrets, is_failure):
-        # type: (Iterable[str], bool) -> None
+        # type: (t.Iterable[str], bool) -> None
         from ansible.module_utils.common.text.converters import to_text
 
         self._to_text = to_text
@@ -241,7 +241,7 @@ class _Masker(object):
         self._secrets = sorted((to_text(secret) for secret in secrets if secret), key=len, reverse=True)
 
     def mask_arguments(self, value):
-        # type: (Any) -> Any
+        # type: (t.Any) -> t.Any
         """Mask every occurrence, as Ansible's remove_values() did until its deprecation in 2.22."""
         if isinstance(value, dict):
             return {name: self.mask_arguments(child) for name, child in value.items()}
@@ -258,7 +258,7 @@ class _Masker(object):
         return value if masked == text else masked
 
     def mask_result(self, value, key, in_message):
-        # type: (Any, Any, bool) -> Any
+        # type: (t.Any, t.Any, bool) -> t.Any
         """Mask the part of a result that has a key. in_message: whether a key above it matches MESSAGE_KEY."""
         if isinstance(value, (int, float)) or value is None or not self._secrets:
             return value
@@ -282,7 +282,7 @@ class _Masker(object):
         return value if masked == text else masked
 
     def _mask_record(self, record, key, in_message):
-        # type: (Dict[Any, Any], Any, bool) -> Dict[Any, Any]
+        # type: (dict[t.Any, t.Any], t.Any, bool) -> dict[t.Any, t.Any]
         masked = {}
         for name, child in record.items():
             is_error = self._to_text(name) + "_parts" in record  # see FleetError.fields()
@@ -291,7 +291,7 @@ class _Masker(object):
 
 
 def _child_key(parent, name):
-    # type: (Any, Any) -> Any
+    # type: (t.Any, t.Any) -> t.Any
     """Return the key that classifies a dictionary's entry, given the dictionary's own key and the entry's name."""
     # The keys of "databases" are names, but their values may hold messages.
     if parent == "databases":

@@ -21,7 +21,7 @@ __metaclass__ = type
 import collections
 import time
 
-from ._typing import Any, Iterable, List, Mapping, Optional  # noqa: F401
+from . import _annotations as t  # noqa: F401
 
 INTERRUPTED = "server-interrupted"
 RELAPSED = "node-relapsed"
@@ -43,19 +43,19 @@ Remark = collections.namedtuple("Remark", ["sentence", "subjects"])
 
 
 def sentences_of(remarks):
-    # type: (Iterable[Remark]) -> List[str]
+    # type: (t.Iterable[Remark]) -> list[str]
     return [remark.sentence for remark in remarks]
 
 
 def subjects_of(remarks):
-    # type: (Iterable[Remark]) -> List[str]
+    # type: (t.Iterable[Remark]) -> list[str]
     return sorted({subject for remark in remarks for subject in remark.subjects})
 
 
 def finding(id_, severity, message, remedy, subjects=None, kind=""):
-    # type: (str, str, str, str, Optional[Iterable[str]], str) -> Any
+    # type: (str, str, str, str, t.Optional[t.Iterable[str]], str) -> t.Any
     """Return a finding. plugin_utils/_records describes the fields."""
-    record = {"id": id_, "severity": severity, "message": message, "remedy": remedy}  # type: Any
+    record = {"id": id_, "severity": severity, "message": message, "remedy": remedy}  # type: t.Any
     if subjects is not None:
         record["subjects"] = sorted(set(subjects))
     if kind:
@@ -64,7 +64,7 @@ def finding(id_, severity, message, remedy, subjects=None, kind=""):
 
 
 def unknown(id_, question, cause, remedy, subjects=None):
-    # type: (str, str, str, str, Optional[Iterable[str]]) -> Any
+    # type: (str, str, str, str, t.Optional[t.Iterable[str]]) -> t.Any
     """Return the blocker for a harm that this change can cause, and that could not be ruled out.
 
     id_ ends in "-unchecked". question continues "Could not check", as in "whether the node is part of a cluster".
@@ -74,14 +74,14 @@ def unknown(id_, question, cause, remedy, subjects=None):
 
 
 def not_checked(question, cause):
-    # type: (str, str) -> Any
+    # type: (str, str) -> t.Any
     """Return the note for a check without evidence, where this change is not known to cause the harm."""
     message = "Could not check {0}: {1}".format(question, cause)
     return {"id": NOT_CHECKED, "severity": "info", "message": message, "remedy": ""}
 
 
 def release_note(id_, difference, remedy):
-    # type: (str, str, str) -> Any
+    # type: (str, str, str) -> t.Any
     """Return the finding for a difference that holds for every server between two versions."""
     message = (
         "Could not check who is affected by a difference: " + difference + ", and no log shows who depends on that"
@@ -90,7 +90,7 @@ def release_note(id_, difference, remedy):
 
 
 def noted_difference(record):
-    # type: (Mapping[str, Any]) -> str
+    # type: (t.Mapping[str, t.Any]) -> str
     """Return the difference that a release note is about, or "" for any other finding."""
     if record.get("kind") != RELEASE_NOTE:
         return ""
@@ -104,7 +104,7 @@ def relapsed_until(moment):
 
 
 def is_gap(record):
-    # type: (Mapping[str, Any]) -> bool
+    # type: (t.Mapping[str, t.Any]) -> bool
     """Return whether a finding says that a check lacked its evidence."""
     id_ = record["id"] or ""
     if id_ == "update-unchecked":  # this warns of an automatic update that would bypass our checks

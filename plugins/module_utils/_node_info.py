@@ -16,6 +16,7 @@ import platform
 import re
 import time
 
+from . import _annotations as t
 from . import _limits
 from ._errors import FleetError
 from ._host import containers, procfs, restart
@@ -26,9 +27,8 @@ from ._owners import survey
 from ._packages.archive import installation
 from ._packages.installed import architecture, of_image, package, unprotected_conffiles
 from ._runtime.current import runtime
-from ._typing import Any, Callable, Dict, List  # noqa: F401
 
-Runner = Callable[[List[str]], Any]
+Runner = t.Callable[[t.List[str]], t.Any]
 
 SECRET_SETTING = re.compile(
     # Only at the start of a word, or a long one would be searched again from each of its characters.
@@ -45,7 +45,7 @@ CONFIG_IN_IMAGE = "/etc/influxdb/influxdb.conf"
 
 
 def inspect_node(options, uid):
-    # type: (Dict[str, Any], int) -> Dict[str, Any]
+    # type: (dict[str, t.Any], int) -> dict[str, t.Any]
     """Wait up to options["wait"] seconds for a running swap, then return describe(). uid must be root's."""
     if uid != 0:
         raise FleetError(
@@ -59,7 +59,7 @@ def inspect_node(options, uid):
 
 
 def describe(options, run, now, root=""):
-    # type: (Dict[str, Any], Runner, float, str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], Runner, float, str) -> dict[str, t.Any]
     """Return the result of node_info.
 
     options: package, program, service, product, environment_prefix, state_dir, others and files.
@@ -85,7 +85,7 @@ def describe(options, run, now, root=""):
 
 
 def _describe_product(names, options, init, run, root):
-    # type: (Dict[str, Any], Dict[str, Any], str, Runner, str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any], str, Runner, str) -> dict[str, t.Any]
     """Return the package, service, processes and environment of one product.
 
     names: its package, program and service.
@@ -103,7 +103,7 @@ def _describe_product(names, options, init, run, root):
     package_info = package(names["package"], run, root)
     if not package_info["installed"]:
         package_info.update(installation.detect(names, service_info, processes, options["state_dir"], run))
-    owners = {}  # type: Dict[str, Any]
+    owners = {}  # type: dict[str, t.Any]
     if options.get("survey", True):
         owners = survey.describe(package_info, service_info, processes, run, root)
 
@@ -115,7 +115,7 @@ def _describe_product(names, options, init, run, root):
         "containers": containers.names(names["program"], run, proc),
         "environment": {},
         "has_proxy": False,
-    }  # type: Dict[str, Any]
+    }  # type: dict[str, t.Any]
     main_pid = service_info["pid"]
     if main_pid:
         if options["environment_prefix"]:
@@ -126,9 +126,9 @@ def _describe_product(names, options, init, run, root):
 
 
 def _describe_container(names, options, run):
-    # type: (Dict[str, Any], Dict[str, Any], Runner) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any], Runner) -> dict[str, t.Any]
     """Return _describe_product() for a container, whose image stands for the package, and whose definition for the unit."""
-    container = runtime()  # type: Any
+    container = runtime()  # type: t.Any
     selection = container.selection
     version = selection["version"] if names["package"] == selection["package"] else None
     package_info = of_image(names["package"], version)
@@ -146,13 +146,13 @@ def _describe_container(names, options, run):
         if processes and restart.is_newer(path, processes[0]["started"]):
             edits.append(restart.edited(path))
 
-    owners = {"found": []}  # type: Dict[str, Any]
+    owners = {"found": []}  # type: dict[str, t.Any]
     if options.get("survey", True):
         owners = survey.describe(dict(package_info, installed=False), service_info, [], run)
     for name, source in selection["updaters"]:
         owners["found"].append({"kind": "images", "name": name, "source": source})
 
-    environment = {}  # type: Dict[str, str]
+    environment = {}  # type: dict[str, str]
     if options["environment_prefix"]:
         environment = procfs.masked(variables, options["environment_prefix"])
     return {
@@ -167,7 +167,7 @@ def _describe_container(names, options, run):
 
 
 def _config_files(container, variables):
-    # type: (Any, Dict[str, str]) -> List[str]
+    # type: (t.Any, dict[str, str]) -> list[str]
     """Return the host's paths of the files that a container's variables and arguments name, or else of the default."""
     words = [variables.get("INFLUXDB_CONFIG_PATH", "")] + container.invocation()["args"]
     paths = re.findall(r"/\S+\.conf\b", " ".join(words))
@@ -177,7 +177,7 @@ def _config_files(container, variables):
 
 
 def file(path, is_note=False):
-    # type: (str, bool) -> Dict[str, str]
+    # type: (str, bool) -> dict[str, str]
     """Return a file as slurp does, with content or msg, and without secrets.
 
     is_note: whether it is a file of the state directory, which is not masked.
@@ -196,7 +196,7 @@ def file(path, is_note=False):
 
 
 def machine(init, run, now):
-    # type: (str, Runner, float) -> Dict[str, Any]
+    # type: (str, Runner, float) -> dict[str, t.Any]
     """Return the machine facts."""
     return {
         "hostname": platform.node(),

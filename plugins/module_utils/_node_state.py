@@ -20,11 +20,11 @@ __metaclass__ = type
 import collections
 import re
 
+from . import _annotations as t
 from ._release import FORM, number
-from ._typing import Any, Callable, Dict, List, Optional, Sequence, Tuple  # noqa: F401
 from ._version_rules.influxdb import V1_PREFIX, V2_PREFIX
 
-Change = Dict[str, Any]
+Change = t.Dict[str, t.Any]
 
 # The phases of a change.
 BEGUN = "begun"
@@ -83,7 +83,7 @@ FINDINGS = {
 
 
 def state_of(evidence, misreads=lambda _reader, _writer: False):
-    # type: (Evidence, Callable[[str, str], bool]) -> State
+    # type: (Evidence, t.Callable[[str, str], bool]) -> State
     """Return the state of a node.
 
     misreads(reader, writer): whether a version starts on the files of a newer one, and silently serves less than they
@@ -122,7 +122,7 @@ def state_of(evidence, misreads=lambda _reader, _writer: False):
 
 
 def _sort_key(version):
-    # type: (str) -> Optional[Tuple[int, ...]]
+    # type: (str) -> t.Optional[tuple[int, ...]]
     """Return a key that puts a pre-release before its release, or None if the text is not a version."""
     match = FORM.match(number(version))
     if not match:
@@ -143,7 +143,7 @@ def _is_older(version, other):
 
 
 def _parsed_changes(changes):
-    # type: (Sequence[Change]) -> List[Change]
+    # type: (t.Sequence[Change]) -> list[Change]
     """Return the changes whose id is understood, each with its path, source and target added."""
     parsed = []
     for change in changes:
@@ -154,7 +154,7 @@ def _parsed_changes(changes):
 
 
 def _version_left_by_last_run(changes):
-    # type: (List[Change]) -> str
+    # type: (list[Change]) -> str
     """Return the version that should be installed, or "" if there is no change or the last one has only begun."""
     if not changes:
         return ""
@@ -167,7 +167,7 @@ def _version_left_by_last_run(changes):
 
 
 def _change_that_installed(version, changes):
-    # type: (str, List[Change]) -> Optional[Change]
+    # type: (str, list[Change]) -> t.Optional[Change]
     """Return the latest applied change that has a version as its target."""
     for change in reversed(changes):
         if change["phase"] == APPLIED and change["target"] == version:
@@ -176,7 +176,7 @@ def _change_that_installed(version, changes):
 
 
 def _last_conversion(changes):
-    # type: (Sequence[Change]) -> Optional[Change]
+    # type: (t.Sequence[Change]) -> t.Optional[Change]
     """Return the latest conversion to InfluxDB 2 whose converted data is still there."""
     for change in reversed(changes):
         if change.get("moved", {}).get("has_new"):
@@ -185,7 +185,7 @@ def _last_conversion(changes):
 
 
 def _possible_rollback(evidence, change):
-    # type: (Evidence, Optional[Change]) -> Optional[Dict[str, str]]
+    # type: (Evidence, t.Optional[Change]) -> t.Optional[dict[str, str]]
     """Return id, source and target of a change if it can be rolled back now with its data, or else None."""
     if not change or change["id"] not in evidence.backups:
         return None
@@ -217,7 +217,7 @@ def _foreign(evidence):
 
 
 def _diverged(evidence, conversion, upgrade):
-    # type: (Evidence, Change, Optional[Change]) -> State
+    # type: (Evidence, Change, t.Optional[Change]) -> State
     """Return the state after InfluxDB 1.x has run again. upgrade: the change that installed the expected version."""
     message = (
         "InfluxDB 1.x has run since the conversion to 2.x, so each can have writes that the other lacks."
@@ -239,7 +239,7 @@ def _removed(expected):
 
 
 def _downgraded(evidence, expected, upgrade, conversion):
-    # type: (Evidence, str, Optional[Change], Optional[Change]) -> State
+    # type: (Evidence, str, t.Optional[Change], t.Optional[Change]) -> State
     """Return the state after an older version was installed. upgrade: the change that installed the expected one."""
     installed = evidence.installed
     is_serving = evidence.running == installed

@@ -12,7 +12,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ._typing import Iterable, Optional  # noqa: F401
+from . import _annotations as t  # noqa: F401
 
 INFLUXDB = "influxdb"
 COUCHDB = "couchdb"
@@ -36,7 +36,7 @@ _PREFIXES = (
 
 
 def product_of(name):
-    # type: (Optional[str]) -> str
+    # type: (t.Optional[str]) -> str
     """Return the product of a role, a change's id, a package or a program; or "" if the name shows none."""
     for prefix, product in _PREFIXES:
         if name and name.startswith(prefix):
@@ -45,13 +45,13 @@ def product_of(name):
 
 
 def concerns(name, product):
-    # type: (Optional[str], str) -> bool
+    # type: (t.Optional[str], str) -> bool
     """Return whether such a name may be one of a product. The product "" stands for the whole host."""
     return not product or product_of(name) in ("", product)
 
 
 def labels(products, conjunction="and"):
-    # type: (Iterable[str], str) -> str
+    # type: (t.Iterable[str], str) -> str
     """Return the names of some products as part of a sentence."""
     names = [LABELS[product] for product in sorted(set(products), key=ALL.index)]
     if len(names) < 2:
@@ -60,7 +60,7 @@ def labels(products, conjunction="and"):
 
 
 def how_to_choose(products):
-    # type: (Iterable[str]) -> str
+    # type: (t.Iterable[str]) -> str
     """Return the remedy for a run that could mean any of some products."""
     options = ["-e fleet_product={0}".format(product) for product in sorted(set(products), key=ALL.index)]
     return "choose one with " + " or ".join(options)

@@ -20,7 +20,7 @@ __metaclass__ = type
 
 import re
 
-from ._typing import Any, List, Mapping, Optional, Sequence  # noqa: F401
+from . import _annotations as t  # noqa: F401
 
 ACCEPT_PARTIAL = "verification-partial"
 
@@ -34,7 +34,7 @@ _LABELS = {"same": "verified", "partly": "partly compared", "differs": "differs"
 
 
 def coverage(record):
-    # type: (Optional[Mapping[str, Any]]) -> str
+    # type: (t.Optional[t.Mapping[str, t.Any]]) -> str
     """Classify a comparison record as same, partly, differs or not_compared."""
     if not record:
         return "not_compared"
@@ -48,7 +48,7 @@ def coverage(record):
 
 
 def depth(record):
-    # type: (Mapping[str, Any]) -> str
+    # type: (t.Mapping[str, t.Any]) -> str
     """Return how deep a comparison looked: "content", "counts", or a lower level such as "series" or "metadata"."""
     level = record.get("level") or ""
     method = record.get("method") or "counts"
@@ -60,7 +60,7 @@ def depth(record):
 
 
 def summary(record):
-    # type: (Optional[Mapping[str, Any]]) -> str
+    # type: (t.Optional[t.Mapping[str, t.Any]]) -> str
     """Describe the result of a comparison in a few words, such as "partly compared (points), accepted"."""
     result = coverage(record)
     if not record or result == "not_compared":
@@ -76,7 +76,7 @@ def summary(record):
 
 
 def gaps(record):
-    # type: (Mapping[str, Any]) -> List[str]
+    # type: (t.Mapping[str, t.Any]) -> list[str]
     """List what a comparison left out: the record's own list, or else the first gap that its counts show."""
     if record.get("skipped"):
         return list(record["skipped"])
@@ -90,7 +90,7 @@ def gaps(record):
 
 
 def objection(record, accept=()):
-    # type: (Optional[Mapping[str, Any]], Any) -> str
+    # type: (t.Optional[t.Mapping[str, t.Any]], t.Any) -> str
     """Return why a record permits neither "done" nor a destructive step, or "" if it permits both.
 
     accept is fleet_accept: a list of ids, or one comma-separated string. It can waive a partial comparison, but
@@ -114,7 +114,7 @@ def objection(record, accept=()):
 
 
 def _gap_in_counts(counts):
-    # type: (Mapping[str, Any]) -> str
+    # type: (t.Mapping[str, t.Any]) -> str
     """Describe the part of the data that one side's counts do not cover, or return "" if they cover all of it."""
     covered = counts.get("covered", True)
     buckets = counts.get("buckets", "")
@@ -132,12 +132,12 @@ def _gap_in_counts(counts):
 
 
 def _is_number(value):
-    # type: (Any) -> bool
+    # type: (t.Any) -> bool
     return isinstance(value, (int, float)) and not isinstance(value, bool)
 
 
 def accepted_ids(accept):
-    # type: (Any) -> List[str]
+    # type: (t.Any) -> list[str]
     """Return the entries of fleet_accept, which -e on the command line passes as one string.
 
     ID@HOST stays whole, so it accepts nothing until the controller has resolved it for a host.
@@ -149,7 +149,7 @@ def accepted_ids(accept):
 
 
 def _short_list(sentences):
-    # type: (Sequence[str]) -> str
+    # type: (t.Sequence[str]) -> str
     """Join the first sentences for a message, and count the rest."""
     text = "; ".join(sentence.rstrip(".") for sentence in sentences[:_MAX_SHOWN])
     if len(sentences) > _MAX_SHOWN:

@@ -226,11 +226,11 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._couchdb.api.client import CLUSTER_ARGUMENTS, connect
 from ..module_utils._couchdb.node.cluster import read_cluster
 from ..module_utils._couchdb.node.lost_member import read_peers
 from ..module_utils._errors import run_module
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "members": {"type": "list", "elements": "str"},
@@ -242,7 +242,7 @@ SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, **ARGUMENTS)}
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     if params.get("lost"):
         return dict(read_peers(params, connect, time.sleep), changed=False)
     return dict(read_cluster(params, connect), changed=False)

@@ -169,11 +169,11 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._couchdb.api.client import connect
 from ..module_utils._couchdb.node.maintenance import ARGUMENTS, prepare
 from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 OPTIONS = dict(
     ARGUMENTS,
@@ -185,7 +185,7 @@ SPEC = {"argument_spec": OPTIONS}
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     maintenance = prepare(params, connect, run_command, time.time, time.sleep)
     return maintenance.ensure(params["state"], check_mode, params["force"])
 

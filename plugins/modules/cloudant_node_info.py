@@ -141,10 +141,10 @@ reason:
   type: str
 """
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._couchdb.api.client import ARGUMENTS, connect
 from ..module_utils._couchdb.node.node import read_node
 from ..module_utils._errors import run_module
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 GATHER = {
     "type": "list",
@@ -156,7 +156,7 @@ SPEC = {"argument_spec": dict(ARGUMENTS, gather=GATHER, name={"type": "str"})}
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     node = read_node(connect(params), params["host"], params["gather"], params["name"])
     return dict(node, changed=False)
 

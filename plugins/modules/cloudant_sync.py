@@ -189,17 +189,17 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._couchdb.api.client import connect
 from ..module_utils._couchdb.node.sync import ARGUMENTS, compare
 from ..module_utils._errors import run_module
 from ..module_utils._host.job import monotonic
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 SPEC = {"argument_spec": ARGUMENTS}
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return compare(params, connect, check_mode, monotonic, time.sleep)
 
 

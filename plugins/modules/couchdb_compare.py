@@ -266,6 +266,7 @@ marks:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._couchdb.api.client import connect
 from ..module_utils._couchdb.api.pair import (
     Report,  # noqa: F401
@@ -275,11 +276,10 @@ from ..module_utils._couchdb.compare import unreplicated
 from ..module_utils._couchdb.compare.compare import SPEC, compare
 from ..module_utils._errors import run_module
 from ..module_utils._host.job import monotonic
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 
 def execute(params, check_mode, report=silent):
-    # type: (Dict[str, Any], bool, Report) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool, Report) -> dict[str, t.Any]
     """Compare the source with the target. Check mode leaves out the comparison of functions."""
     if params["source_since"] is not None:
         return unreplicated.count(params, connect, report)

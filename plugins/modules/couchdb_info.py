@@ -164,14 +164,14 @@ hash_formats:
   elements: dict
 """
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._couchdb.api.client import connect
 from ..module_utils._couchdb.migrate.inventory import SPEC, read
 from ..module_utils._errors import run_module
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return dict(read(params, connect), changed=False)
 
 

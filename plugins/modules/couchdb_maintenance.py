@@ -74,17 +74,17 @@ persistent:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._couchdb.api.client import connect
 from ..module_utils._couchdb.node.maintenance import ARGUMENTS, prepare
 from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 SPEC = {"argument_spec": ARGUMENTS}
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Do the same as cloudant_maintenance, with fixed values for the options that only that module has."""
     over_http = dict(params, via="http", section="auto")
     maintenance = prepare(over_http, connect, run_command, time.time, time.sleep)

@@ -88,14 +88,14 @@ local:
   type: int
 """
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._couchdb.api.client import connect
 from ..module_utils._couchdb.migrate.metadata_copy import SPEC, copy
 from ..module_utils._errors import run_module
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return copy(params, connect, check_mode)
 
 

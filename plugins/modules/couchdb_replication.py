@@ -244,6 +244,7 @@ reason:
   type: str
 """
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._couchdb.api.client import connect
 from ..module_utils._couchdb.api.pair import (
     Report,  # noqa: F401
@@ -252,11 +253,10 @@ from ..module_utils._couchdb.api.pair import (
 from ..module_utils._couchdb.migrate.replication import SPEC, replicate
 from ..module_utils._couchdb.peers import call as peers
 from ..module_utils._errors import run_module
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 
 def execute(params, check_mode, report=silent):
-    # type: (Dict[str, Any], bool, Report) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool, Report) -> dict[str, t.Any]
     if peers.is_requested(params):
         return peers.execute(connect(params["target"]), params, check_mode, report)
     return replicate(params, connect, check_mode, report=report)

@@ -82,6 +82,7 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._couchdb.api.client import connect
 from ..module_utils._couchdb.api.pair import (
     Report,  # noqa: F401
@@ -90,11 +91,10 @@ from ..module_utils._couchdb.api.pair import (
 from ..module_utils._couchdb.compare.views import SPEC, build
 from ..module_utils._errors import run_module
 from ..module_utils._host.job import monotonic
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 
 def execute(params, check_mode, report=silent):
-    # type: (Dict[str, Any], bool, Report) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool, Report) -> dict[str, t.Any]
     return build(params, connect, check_mode, monotonic, time.sleep, report)
 
 

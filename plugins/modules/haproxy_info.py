@@ -153,15 +153,15 @@ reason:
   type: str
 """
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._haproxy.statistics import overview, read, spec
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 SPEC = spec(backend={"type": "str"})
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return dict(overview(read(params), params["backend"]), changed=False)
 
 

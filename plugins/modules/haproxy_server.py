@@ -114,10 +114,10 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._haproxy.server import STATES, ensure
 from ..module_utils._haproxy.statistics import spec
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 SPEC = spec(
     state={"type": "str", "choices": list(STATES), "required": True},
@@ -129,7 +129,7 @@ SPEC = spec(
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return ensure(params, check_mode, time.time, time.sleep)
 
 

@@ -110,12 +110,12 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import name_list, run_module
 from ..module_utils._host.command import run_command
 from ..module_utils._influxdb.cluster.backup import backup
 from ..module_utils._influxdb.cluster.influxd_ctl import arguments
 from ..module_utils._influxdb.cluster.meta import local_meta_node
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = arguments(
     dest={"type": "path", "required": True},
@@ -124,7 +124,7 @@ ARGUMENTS = arguments(
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Take or verify the backup, and warn about shards of which it has no points."""
     result = backup(params, local_meta_node(params), run_command, time.time, check_mode)
     if result["unconfirmed"]:

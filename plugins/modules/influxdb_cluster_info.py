@@ -281,13 +281,13 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.api.metadata import INTERNAL
 from ..module_utils._influxdb.cluster import data_nodes
 from ..module_utils._influxdb.cluster.cluster import read_cluster
 from ..module_utils._influxdb.cluster.meta import MetaNode, spec
 from ..module_utils._influxdb.cluster.replicas import require_equal
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 OPTIONS = {
     "shards": {"type": "bool", "default": True},
@@ -295,17 +295,17 @@ OPTIONS = {
     "patience": {"type": "int", "default": 30},
     "compare_since": {"type": "float"},
     "accept": {"type": "list", "elements": "str", "default": []},
-}  # type: Dict[str, Any]
+}  # type: dict[str, t.Any]
 SPEC = spec(**dict(data_nodes.ARGUMENTS, **OPTIONS))
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return the cluster's state and, on request, its license expiry and a comparison of the replicas."""
     compares_replicas = params["compare_since"] is not None
     needs_shards = params["shards"] or compares_replicas
     cluster = read_cluster(dict(params, shards=needs_shards), MetaNode)
-    result = dict(cluster, changed=False)  # type: Dict[str, Any]
+    result = dict(cluster, changed=False)  # type: dict[str, t.Any]
 
     nodes = data_nodes.DataNodes(params, result["members"])
     if params["license"]:

@@ -117,11 +117,11 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.cluster.changes import AdminMetaNode, spec
 from ..module_utils._influxdb.cluster.member import set_member
 from ..module_utils._influxdb.cluster.removal import ACCEPT
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 SPEC = spec(
     kind={"type": "str", "choices": ["meta", "data"], "default": "data"},
@@ -133,7 +133,7 @@ SPEC = spec(
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return set_member(params, AdminMetaNode, check_mode, time.sleep)
 
 

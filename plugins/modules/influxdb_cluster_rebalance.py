@@ -162,10 +162,10 @@ reason:
   type: str
 """
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.cluster.changes import AdminMetaNode, spec
 from ..module_utils._influxdb.cluster.rebalance import Rebalance
-from ..module_utils._typing import Any, Callable, Dict  # noqa: F401
 
 SPEC = spec(
     remove={"type": "bool", "default": False},
@@ -180,7 +180,7 @@ SPEC = spec(
 
 
 def execute(params, check_mode, report=lambda progress: None):
-    # type: (Dict[str, Any], bool, Callable[[Dict[str, Any]], Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool, t.Callable[[dict[str, t.Any]], t.Any]) -> dict[str, t.Any]
     return Rebalance(params, AdminMetaNode, report).run(check_mode)
 
 

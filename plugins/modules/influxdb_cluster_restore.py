@@ -124,13 +124,13 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
 from ..module_utils._http.connection import LOGIN
 from ..module_utils._influxdb.cluster.influxd_ctl import arguments
 from ..module_utils._influxdb.cluster.meta import local_meta_node
 from ..module_utils._influxdb.transfer.restore import restore
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = arguments(
     backup={"type": "path", "required": True},
@@ -144,7 +144,7 @@ ARGUMENTS = arguments(
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     meta_node = local_meta_node(params)
     return restore(params, meta_node, run_command, time.time, time.sleep, check_mode)
 

@@ -86,11 +86,11 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.cluster.changes import AdminMetaNode, spec
 from ..module_utils._influxdb.cluster.removal import ACCEPT
 from ..module_utils._influxdb.cluster.shard import set_copy
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 SPEC = spec(
     shard={"type": "int", "required": True},
@@ -102,7 +102,7 @@ SPEC = spec(
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
     return set_copy(params, AdminMetaNode, check_mode, now)
 

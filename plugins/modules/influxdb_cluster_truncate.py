@@ -68,10 +68,10 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.cluster.changes import AdminMetaNode, spec
 from ..module_utils._influxdb.cluster.truncation import ACCEPT_FUTURE, truncate
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 SPEC = spec(
     delay={"type": "int", "default": 60},
@@ -80,7 +80,7 @@ SPEC = spec(
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
     return truncate(params, AdminMetaNode, check_mode, now)
 

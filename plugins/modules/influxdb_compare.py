@@ -119,15 +119,15 @@ reason:
   type: str
 """
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._host.job import detach
 from ..module_utils._influxdb.transfer.call import Call
 from ..module_utils._influxdb.transfer.compare import OPTIONS, Comparison
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return Call(Comparison, params, check_mode, detach).perform()
 
 

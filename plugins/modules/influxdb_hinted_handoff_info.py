@@ -109,10 +109,10 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.api.client import CLUSTER_ARGUMENTS, connect
 from ..module_utils._influxdb.cluster.hinted_handoff import read_hinted_handoff, wait_until_drained
-from ..module_utils._typing import Any, Callable, Dict  # noqa: F401
 
 SPEC = {
     "argument_spec": dict(
@@ -126,9 +126,9 @@ SPEC = {
 
 
 def execute(params, _check_mode, report=lambda _progress: None):
-    # type: (Dict[str, Any], bool, Callable[[Dict[str, Any]], Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool, t.Callable[[dict[str, t.Any]], t.Any]) -> dict[str, t.Any]
     def read_queues():
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         return read_hinted_handoff(params, connect, time.sleep)
 
     queues = wait_until_drained(read_queues, params["stall_timeout"], time.time, time.sleep, report)

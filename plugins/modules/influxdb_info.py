@@ -191,11 +191,11 @@ reason:
   type: str
 """
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.api.client import ARGUMENTS, connect
 from ..module_utils._influxdb.api.metadata import read_info
 from ..module_utils._influxdb.observe.service import observe
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 GATHER = {
     "type": "list",
@@ -207,10 +207,10 @@ SPEC = {"argument_spec": dict(ARGUMENTS, gather=GATHER, databases={"type": "list
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     client = connect(params)
     has_login = bool(params["username"])
-    result = dict(read_info(client, params["gather"], has_login), changed=False)  # type: Dict[str, Any]
+    result = dict(read_info(client, params["gather"], has_login), changed=False)  # type: dict[str, t.Any]
     if "service" in params["gather"]:
         result["service"] = observe(client, params["databases"])
     return result

@@ -188,13 +188,13 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.legacy.client import ARGUMENTS
 from ..module_utils._influxdb.legacy.connection import connect
 from ..module_utils._influxdb.legacy.forecast import forecast
 from ..module_utils._influxdb.legacy.info import read_legacy, shards_of
 from ..module_utils._influxdb.legacy.storage import STORAGE_ARGUMENTS, Storage
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 PARTS = ["metadata", "shards", "storage"]
 OPTIONS = dict(
@@ -205,7 +205,7 @@ OPTIONS = dict(
 
 
 def gather(client, params):
-    # type: (Any, Dict[str, Any]) -> Dict[str, Any]
+    # type: (t.Any, dict[str, t.Any]) -> dict[str, t.Any]
     """Return the parts of the server's state that the gather option names."""
     result = read_legacy(client, params)
     storage = Storage(params["data_dir"])
@@ -218,7 +218,7 @@ def gather(client, params):
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return gather(connect(params), params)
 
 

@@ -119,10 +119,10 @@ reason:
   type: str
 """
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.api.client import ARGUMENTS, connect
 from ..module_utils._influxdb.transfer.metadata_copy import copy_metadata, require_logins, unconfirmed
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 OPTIONS = {
     "metadata": {"type": "dict", "required": True},
@@ -135,7 +135,7 @@ SPEC = {"argument_spec": dict(ARGUMENTS, **OPTIONS)}
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Copy the metadata, then verify the logins of the users that were created and of those that already existed."""
     result = copy_metadata(params, connect(params), check_mode)
     if not check_mode:

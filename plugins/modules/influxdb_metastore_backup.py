@@ -144,11 +144,11 @@ on_disk:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
 from ..module_utils._influxdb.formats.shards import DIRECTORY_OPTIONS
 from ..module_utils._influxdb.metastore.backup import backup
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,
@@ -165,7 +165,7 @@ ARGUMENTS = dict(
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return backup(params, run_command, time.time, check_mode)
 
 

@@ -170,15 +170,15 @@ counts:
   sample: {databases: 4, retention_policies: 7, continuous_queries: 1, subscriptions: 1, shards: 21, users: 4}
 """
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._host.paths import os_path
 from ..module_utils._influxdb.formats.meta_file import counts, load, password_digests
 from ..module_utils._influxdb.metastore.stored_metadata import masked_subscriptions, to_api_metadata
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 
 def info(path):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return the contents of a metastore file, with the secrets of its subscriptions masked."""
     metastore = load(os_path(path))
     for database in metastore["databases"]:

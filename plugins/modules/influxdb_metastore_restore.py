@@ -175,10 +175,10 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
 from ..module_utils._influxdb.metastore.restore_task import restore
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "backup": {"type": "path", "required": True},
@@ -198,7 +198,7 @@ ARGUMENTS = {
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return restore(params, run_command, time.time, check_mode)
 
 

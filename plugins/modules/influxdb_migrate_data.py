@@ -193,14 +193,14 @@ reason:
 
 import time
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.legacy.connection import connect
 from ..module_utils._influxdb.legacy.migration import OPTIONS, Migration
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 
 def migrate(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     limit = params["limit"]  # the action plugin always sets it
     if limit is None:
         limit = params["stall_timeout"]

@@ -163,6 +163,7 @@ reason:
   type: str
 """
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.legacy.client import (
     ARGUMENTS,
@@ -172,7 +173,6 @@ from ..module_utils._influxdb.legacy.client import (
 )
 from ..module_utils._influxdb.legacy.connection import connect
 from ..module_utils._influxdb.legacy.shard_space import DEFAULTS, VALUES, ShardSpace, require_valid
-from ..module_utils._typing import Any, Dict, List  # noqa: F401
 from ..module_utils._version_rules.influxdb import V0_7
 
 OPTIONS = dict(
@@ -190,7 +190,7 @@ OPTIONS = dict(
 
 
 def _predict_on_0_7(client, databases, values):
-    # type: (Client, List[str], Dict[str, Any]) -> Dict[str, Any]
+    # type: (Client, list[str], dict[str, t.Any]) -> dict[str, t.Any]
     """Validate the requested values for a server that has no shard spaces yet, and predict a change."""
     defaults = dict(DEFAULTS, regex="")
     spaces = [dict(defaults, database=database, **values) for database in databases]
@@ -199,7 +199,7 @@ def _predict_on_0_7(client, databases, values):
 
 
 def change(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Create, update or remove the shard space in each database."""
     client = connect(params)
     values = {name: params[name] for name in VALUES if params[name] is not None}

@@ -126,17 +126,17 @@ reason:
   type: str
 """
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.legacy.client import ARGUMENTS
 from ..module_utils._influxdb.legacy.connection import connect
 from ..module_utils._influxdb.legacy.shard_space import read_spaces
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 OPTIONS = dict(ARGUMENTS, database={"type": "str"}, data_age={"type": "str"})
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return read_spaces(connect(params), params["database"], params["data_age"])
 
 

@@ -77,16 +77,16 @@ reason:
   type: str
 """
 
+from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.api.client import CLUSTER_ARGUMENTS, connect
 from ..module_utils._influxdb.api.writers import read_writers
-from ..module_utils._typing import Any, Dict  # noqa: F401
 
 SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, seconds={"type": "int", "default": 10})}
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return dict(read_writers(params, connect), changed=False)
 
 

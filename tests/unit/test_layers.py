@@ -15,6 +15,7 @@ import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
 BASE = {
+    "_annotations",
     "_errors",
     "_evidence",
     "_limits",
@@ -27,7 +28,6 @@ BASE = {
     "_stdlib",
     "_stored_wording",
     "_text",
-    "_typing",
     "_verdict",
     "_version_rules",
     "_versions",
@@ -84,3 +84,9 @@ def test_node_code_does_not_depend_on_controller_code() -> None:
 def test_plugins_import_each_other_by_relative_names():
     files = (ROOT / "plugins").rglob("*.py")
     assert [file for file in files if "from ansible_collections" in file.read_text(encoding="utf-8")] == []
+
+
+def test_node_code_imports_the_annotations_whole():
+    """Ansible would look up each name for each file, which takes seconds for a bundle."""
+    imported = {other for kind in ("modules", "module_utils") for _file, other in imports(kind)}
+    assert {other for other in imported if "_annotations" in other.parts} == {Path("module_utils/_annotations")}

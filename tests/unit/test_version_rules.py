@@ -27,7 +27,7 @@ EXCEPTIONS = {
     "plugin_utils/_ansible": "versions of ansible-core, which is not a product",
     "module_utils/_container/compose_project.py": "versions of Docker Compose, which is not a product",
     "plugin_utils/_sources/compression.py": "versions of Python, which is not a product",
-    "module_utils/_typing.py": "versions of Python, which is not a product",
+    "module_utils/_annotations.py": "versions of Python, which is not a product",
 }
 
 # No product has a larger major version. The limit tells versions from HTTP statuses, ports and sizes.

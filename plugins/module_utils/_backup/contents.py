@@ -11,10 +11,10 @@ __metaclass__ = type
 import collections
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host import links
 from .._host.paths import os_path, path_text
 from .._runtime.layout import is_below
-from .._typing import Any, Dict, Iterable, List  # noqa: F401
 from .writer import allocated
 
 Size = collections.namedtuple("Size", ["length", "on_disk", "largest_file"])
@@ -26,9 +26,9 @@ class Contents(object):
     """The real paths of node_backup's options. manifest.py describes the attributes."""
 
     def __init__(self, options):
-        # type: (Dict[str, Any]) -> None
-        self.links = {}  # type: Dict[str, str]
-        self.absent = []  # type: List[str]
+        # type: (dict[str, t.Any]) -> None
+        self.links = {}  # type: dict[str, str]
+        self.absent = []  # type: list[str]
         self.data = {part: self.resolve(path) for part, path in options["data"].items() if path}
         self.configuration = outermost(self.resolve(path) for path in options["configuration"])
         self.supporting = outermost(self.resolve(path) for path in options["supporting"])
@@ -51,19 +51,19 @@ class Contents(object):
         return real
 
     def tops(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the paths that are not within another."""
         return outermost(list(self.data.values()) + self.configuration + self.supporting)
 
     def described(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the manifest's fields. A part of the data is listed even if it is absent."""
         replaced = list(self.data.values()) + self.configuration
         supporting = []
         for path in outermost(self.supporting):
             if not any(is_below(path, top) for top in replaced):
                 supporting.append(path)
-        fields = {}  # type: Dict[str, Any]
+        fields = {}  # type: dict[str, t.Any]
         fields["data"] = {part: path_text(path) for part, path in self.data.items()}
         fields["configuration"] = self._existing(self.configuration)
         fields["supporting"] = self._existing(supporting)
@@ -75,14 +75,14 @@ class Contents(object):
         return fields
 
     def _existing(self, paths):
-        # type: (List[str]) -> List[str]
+        # type: (list[str]) -> list[str]
         return [path_text(path) for path in paths if path not in self.absent]
 
 
 def links_on(path):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     """Return the target of each symbolic link on the way to a path, by the link's own real path."""
-    found = {}  # type: Dict[str, str]
+    found = {}  # type: dict[str, str]
     paths = [path]
     for pending in paths:  # the list grows
         parent = os.sep
@@ -96,7 +96,7 @@ def links_on(path):
 
 
 def followed(path, targets):
-    # type: (str, Dict[str, str]) -> str
+    # type: (str, dict[str, str]) -> str
     """Return where a path led at the backup. targets: the manifest's links."""
     real = os.sep
     for name in path.split(os.sep):
@@ -107,9 +107,9 @@ def followed(path, targets):
 
 
 def outermost(paths):
-    # type: (Iterable[str]) -> List[str]
+    # type: (t.Iterable[str]) -> list[str]
     """Return the paths that are not within another, sorted."""
-    tops = []  # type: List[str]
+    tops = []  # type: list[str]
     for path in sorted(paths):
         if not any(is_below(path, top) for top in tops):
             tops.append(path)
@@ -117,7 +117,7 @@ def outermost(paths):
 
 
 def measure(paths, meter):
-    # type: (Iterable[str], Any) -> Size
+    # type: (t.Iterable[str], t.Any) -> Size
     """Estimate the size of a copy of files and directories. Links are followed, but each directory counts once."""
     length = 0
     on_disk = 0

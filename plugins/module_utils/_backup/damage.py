@@ -17,13 +17,13 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._evidence import finding
 from .._host import latest
 from .._host.job import monotonic
 from .._host.paths import os_path, path_text
 from .._product_names import product_of
-from .._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from . import location, manifest, order
 from .records import Manifest  # noqa: F401
 
@@ -37,7 +37,7 @@ class Stored(object):
     """A backup. Only one that has just been copied has a meter, and can be compared with the server's own files."""
 
     def __init__(self, path, written, meter=None):
-        # type: (str, Manifest, Any) -> None
+        # type: (str, Manifest, t.Any) -> None
         self.path = path
         self.manifest = written
         self.meter = meter
@@ -45,13 +45,13 @@ class Stored(object):
 
 
 def loss(message, remedy=RESTORE):
-    # type: (str, str) -> Any
+    # type: (str, str) -> t.Any
     """Return the finding for something that a backup's files show to be lost."""
     return finding("data-damaged", "blocker", message, remedy)
 
 
 def doubt(question):
-    # type: (str) -> Any
+    # type: (str) -> t.Any
     """Return the finding for what a new backup's files cannot tell from a loss. That backup still counts as whole."""
     return finding("data-damaged", "warning", question, RESTORE)
 
@@ -63,7 +63,7 @@ def copy_of(stored, path):
 
 
 def files_below(stored, top):
-    # type: (Stored, str) -> Dict[str, Dict[str, Any]]
+    # type: (Stored, str) -> dict[str, dict[str, t.Any]]
     """Return the entries of the files below a directory of the host, by their relative paths."""
     prefix = manifest.FILES + top + os.sep
     found = {}
@@ -74,7 +74,7 @@ def files_below(stored, top):
 
 
 def finished(directory, host, any_machine=False):
-    # type: (str, str, bool) -> List[Stored]
+    # type: (str, str, bool) -> list[Stored]
     """Return a host's finished backups, oldest first, without those whose manifest a restore would refuse.
 
     any_machine: also those that a machine with another host name has written.
@@ -93,7 +93,7 @@ def finished(directory, host, any_machine=False):
 
 
 def causes(stored, find_losses):
-    # type: (Stored, Optional[Callable[..., List[Any]]]) -> List[str]
+    # type: (Stored, t.Optional[t.Callable[..., list[t.Any]]]) -> list[str]
     """Return why a finished backup is not whole. One of 0.6.0 has no record of that, so find_losses reads its files."""
     proof = stored.manifest.get("proof", {})
     if "damage" in proof or not find_losses:
@@ -105,7 +105,7 @@ def causes(stored, find_losses):
 
 
 def of_newest(backups, find_losses):
-    # type: (List[Stored], Dict[str, Any]) -> Dict[str, List[str]]
+    # type: (list[Stored], dict[str, t.Any]) -> dict[str, list[str]]
     """Return the causes() of the damaged ones among some backups, oldest first, by name. find_losses: by product.
 
     Reading files takes time, so that ends at the newest whole backup, or after READ_SECONDS.
@@ -124,7 +124,7 @@ def of_newest(backups, find_losses):
 
 
 def of_new_backup(stored, state_dir, find_losses):
-    # type: (Stored, str, Callable[..., List[Any]]) -> List[Any]
+    # type: (Stored, str, t.Callable[..., list[t.Any]]) -> list[t.Any]
     """Return the findings for what the files of a pending backup lack."""
     earlier = _reference(stored, state_dir, find_losses)
     if earlier and earlier.manifest["product"] != stored.manifest["product"]:  # the server was converted
@@ -133,7 +133,7 @@ def of_new_backup(stored, state_dir, find_losses):
 
 
 def _reference(stored, state_dir, find_losses):
-    # type: (Stored, str, Callable[..., List[Any]]) -> Optional[Stored]
+    # type: (Stored, str, t.Callable[..., list[t.Any]]) -> t.Optional[Stored]
     product = product_of(stored.manifest["product"])
     returned_to, restored_at = _discarded_period(state_dir, product)
     directory = os.path.dirname(os.path.dirname(stored.path))
@@ -149,7 +149,7 @@ def _reference(stored, state_dir, find_losses):
 
 
 def _discarded_period(state_dir, product):
-    # type: (str, str) -> Tuple[float, float]
+    # type: (str, str) -> tuple[float, float]
     """Return the rank after which the latest restore or undo has discarded the server's changes, and its Unix time."""
     restore = latest.restore(state_dir, product).read()
     if "started" not in restore.get("done", ()):
@@ -167,7 +167,7 @@ def _is_intact(stored):
 
 
 def _is_settled(stored, find_losses):
-    # type: (Stored, Callable[..., List[Any]]) -> bool
+    # type: (Stored, t.Callable[..., list[t.Any]]) -> bool
     """Return whether a backup is whole, or all its damage was accepted."""
     proof = stored.manifest.get("proof", {})
     if "damage" in proof:

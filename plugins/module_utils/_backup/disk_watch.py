@@ -11,22 +11,22 @@ __metaclass__ = type
 import contextlib
 import threading
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, is_full
 from .._host.paths import free_space, path_text
-from .._typing import Callable, Dict, Iterator, List  # noqa: F401
 
 WATCH_SECONDS = 0.2
 
 
 @contextlib.contextmanager
 def giving_way(reserves, release):
-    # type: (Dict[str, int], Callable[[], None]) -> Iterator[None]
+    # type: (dict[str, int], t.Callable[[], None]) -> t.Iterator[None]
     """Call release and fail if a path has fewer free bytes than its reserve.
 
     A thread watches, as the destination can hang. The error replaces any that the release causes in the block.
     """
     has_ended = threading.Event()
-    full = []  # type: List[str]
+    full = []  # type: list[str]
 
     def watch():
         # type: () -> None
@@ -50,7 +50,7 @@ def giving_way(reserves, release):
 
 @contextlib.contextmanager
 def writing_in(directory):
-    # type: (str) -> Iterator[None]
+    # type: (str) -> t.Iterator[None]
     """Name the disk of a directory if a block fills it. The error of a write has no file name."""
     try:
         yield

@@ -11,11 +11,11 @@ __metaclass__ = type
 import io
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host import links
 from .._host.files import sync_path
 from .._host.paths import os_path, path_text
 from .._runtime.layout import is_below
-from .._typing import Any, Callable, Dict  # noqa: F401
 from . import streams
 from .location import watching
 from .manifest import FILES, PACKAGE, altered, entries
@@ -23,7 +23,7 @@ from .verify import require_checksum, stored_file
 
 
 def extract(backup, path, dest, meter, omit=lambda _path: False):
-    # type: (str, str, str, Any, Callable[[str], bool]) -> None
+    # type: (str, str, str, t.Any, t.Callable[[str], bool]) -> None
     """Copy what was at a real path to dest, durably, with its numeric owners, modes and times.
 
     dest must not exist, but its parent must. omit gets each real path, and must also omit all below one that it omits.
@@ -33,14 +33,14 @@ def extract(backup, path, dest, meter, omit=lambda _path: False):
 
 
 def extract_package(backup, name, dest, meter):
-    # type: (str, str, str, Any) -> None
+    # type: (str, str, str, t.Any) -> None
     """Copy a file of package/ to the path dest."""
     with watching(backup):
         _extract(backup, os.path.join(PACKAGE, name), dest, meter, lambda _name: False)
 
 
 def _extract(backup, top, dest, meter, omit):
-    # type: (str, str, str, Any, Callable[[str], bool]) -> None
+    # type: (str, str, str, t.Any, t.Callable[[str], bool]) -> None
     directories = []
     for entry in entries(backup):
         if not is_below(entry["path"], top) or omit(entry["path"]):
@@ -64,14 +64,14 @@ def _extract(backup, top, dest, meter, omit):
 
 
 def _extract_link(entry, target):
-    # type: (Dict[str, Any], str) -> None
+    # type: (dict[str, t.Any], str) -> None
     with links.inside(target) as link:
         os.symlink(os_path(entry["target"]), link)
         os.lchown(link, entry["uid"], entry["gid"])
 
 
 def _extract_file(backup, entry, target, meter):
-    # type: (str, Dict[str, Any], str, Any) -> None
+    # type: (str, dict[str, t.Any], str, t.Any) -> None
     with io.open(stored_file(backup, entry), "rb") as reader, links.create(target) as writer:
         _size, digest = streams.copy(reader, writer, entry["size"], meter)
     require_checksum(backup, entry, digest)
@@ -79,7 +79,7 @@ def _extract_file(backup, entry, target, meter):
 
 
 def _conclude(target, entry):
-    # type: (str, Dict[str, Any]) -> None
+    # type: (str, dict[str, t.Any]) -> None
     """Give a copy its owner, mode and time, and flush it."""
     with links.held(target) as held:
         os.chown(held, entry["uid"], entry["gid"])

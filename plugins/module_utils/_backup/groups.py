@@ -13,15 +13,15 @@ __metaclass__ = type
 
 import grp
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host.paths import path_text
 from .._runtime.layout import is_below
-from .._typing import Any, Callable, Dict, Iterable, List, Optional  # noqa: F401
 from . import manifest
 
 
 def members_of(group):
-    # type: (str) -> Optional[List[str]]
+    # type: (str) -> t.Optional[list[str]]
     """Return the users that a group lists, or None if the host lacks it."""
     try:
         return list(grp.getgrnam(group).gr_mem)
@@ -30,7 +30,7 @@ def members_of(group):
 
 
 def memberships(entries, data, look_up=members_of):
-    # type: (Iterable[Dict[str, Any]], Iterable[str], Callable[[str], Any]) -> List[Dict[str, str]]
+    # type: (t.Iterable[dict[str, t.Any]], t.Iterable[str], t.Callable[[str], t.Any]) -> list[dict[str, str]]
     """Return user and group of each membership. The service's users are those that own the data."""
     tops = [manifest.FILES + path_text(path) for path in data]
     users = set()
@@ -49,13 +49,13 @@ def memberships(entries, data, look_up=members_of):
 
 
 def missing(recorded):
-    # type: (List[Dict[str, str]]) -> List[Dict[str, str]]
+    # type: (list[dict[str, str]]) -> list[dict[str, str]]
     """Return the memberships whose group the host lacks."""
     return [membership for membership in recorded if members_of(membership["group"]) is None]
 
 
 def restore(recorded, run_command, note, look_up=members_of):
-    # type: (List[Dict[str, str]], Callable[..., Any], Callable[[str], None], Callable[[str], Any]) -> None
+    # type: (list[dict[str, str]], t.Callable[..., t.Any], t.Callable[[str], None], t.Callable[[str], t.Any]) -> None
     """Create the groups and the memberships that are missing. This can be repeated."""
     for membership in recorded:
         members = look_up(membership["group"])

@@ -19,13 +19,13 @@ import signal
 import time
 import traceback
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import NEARLY_FULL, FleetError, error_in
 from .._errors import is_full as is_full  # pylint: disable=useless-import-alias  # others import it from here
 from .._host import lock as node_lock
 from .._host.job import STDERR, STDIN, STDOUT, Lock, detach, fork, wait_until
 from .._host.paths import free_space, os_path, path_text
 from .._host.store import make_dir, native, read_json, write_json
-from .._typing import Any, Callable, Dict  # noqa: F401
 from .disk_watch import full_disk, writing_in
 from .meter import Meter
 
@@ -56,7 +56,7 @@ class Job(object):
         self._patience = patience
 
     def follow(self, work_id, work, seconds):
-        # type: (str, Callable[[Meter], Dict[str, Any]], float) -> Dict[str, Any]
+        # type: (str, t.Callable[[Meter], dict[str, t.Any]], float) -> dict[str, t.Any]
         """Start the work of this id unless that has happened, and wait so many seconds for it.
 
         Return its result, raise its error, or return running and its progress.
@@ -82,11 +82,11 @@ class Job(object):
         return {"running": True, "progress": record["progress"]}
 
     def _start(self, work_id, work):
-        # type: (str, Callable[[Meter], Dict[str, Any]]) -> None
+        # type: (str, t.Callable[[Meter], dict[str, t.Any]]) -> None
         own_run = node_lock.holding_run(self._state_dir)
 
         def report(progress):
-            # type: (Dict[str, Any]) -> None
+            # type: (dict[str, t.Any]) -> None
             if self._is_abandoned(work_id, own_run):
                 problem = "The work on the backup was canceled, because its run no longer followed it"
                 raise FleetError(problem, remedy="run the playbook again", reason="canceled")
@@ -114,7 +114,7 @@ class Job(object):
 
 
 def bounded(work, directory, seconds=RESPONSE_SECONDS):
-    # type: (Callable[[], Any], str, float) -> Any
+    # type: (t.Callable[[], t.Any], str, float) -> t.Any
     """Return the result of short work in a directory, or raise FleetError if that does not respond in time."""
     reading_end, writing_end = os.pipe()
 
@@ -141,7 +141,7 @@ def bounded(work, directory, seconds=RESPONSE_SECONDS):
 
 
 def _outcome_of(work):
-    # type: (Callable[[], Dict[str, Any]]) -> Dict[str, Any]
+    # type: (t.Callable[[], dict[str, t.Any]]) -> dict[str, t.Any]
     """Return the result or the error of work, as JSON."""
     try:
         return {"result": work()}
@@ -159,7 +159,7 @@ def _outcome_of(work):
 
 
 def _result_of(outcome):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     if "error" in outcome:
         raise error_in(outcome["error"]).with_facts(**outcome["facts"])
     return dict(outcome["result"])

@@ -10,9 +10,9 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host.paths import free_space, os_path, path_text
 from .._host.procfs import mount_entries, read_text
-from .._typing import Any, Dict  # noqa: F401
 from . import damage
 from .records import Manifest  # noqa: F401
 
@@ -22,7 +22,7 @@ LOOPBACK = ("localhost", "127.", "[::1]")
 
 
 def inspect(directory, host, state_dir, find_losses):
-    # type: (str, str, str, Dict[str, Any]) -> Dict[str, Any]
+    # type: (str, str, str, dict[str, t.Any]) -> dict[str, t.Any]
     """Return the result of node_backup's state inspected. find_losses: see damage.py, by product."""
     finished = damage.finished(directory, host)
     damaged = damage.of_newest(finished, find_losses)
@@ -41,7 +41,7 @@ def inspect(directory, host, state_dir, find_losses):
 
 
 def _summary(path, written):
-    # type: (str, Manifest) -> Dict[str, Any]
+    # type: (str, Manifest) -> dict[str, t.Any]
     return {
         "name": path_text(os.path.basename(path)),
         "path": path_text(path),

@@ -16,12 +16,12 @@ import stat
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import declared_mounts, procfs
 from .._host.mounts import mount_table
 from .._host.paths import list_dir, os_path, path_text
 from .._runtime.layout import is_below
-from .._typing import Iterable, Iterator, List  # noqa: F401
 
 IN_STATE_DIR = "full-backup"
 """The directory for a backup that an irreversible upgrade takes by default."""
@@ -63,7 +63,7 @@ def path_of(directory, host, name):
 
 
 def backups(directory, host):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return the names of a host's backups, finished or not, sorted."""
     parent = host_directory(directory, host)
     return [name for name in list_dir(parent) if NAME.match(name) and os.path.isdir(os.path.join(parent, name))]
@@ -112,7 +112,7 @@ def mount_of(path):
 
 @contextlib.contextmanager
 def watching(backup):
-    # type: (str) -> Iterator[None]
+    # type: (str) -> t.Iterator[None]
     """Replace any error of a block if the backup has gone. Its files would seem to be missing or damaged."""
     try:
         yield
@@ -135,7 +135,7 @@ def is_reachable(directory):
 
 
 def require_apart(directory, paths):
-    # type: (str, Iterable[str]) -> None
+    # type: (str, t.Iterable[str]) -> None
     """Refuse a directory within one of these real paths, which the backup copies and a restore moves."""
     real = os.path.realpath(os_path(directory))
     for path in paths:

@@ -17,8 +17,8 @@ import hashlib
 import re
 import socket
 
+from .. import _annotations as t  # noqa: F401
 from .._host.procfs import read_text
-from .._typing import List, Optional  # noqa: F401
 from .records import Machine, MachineComparison, Manifest  # noqa: F401
 
 LOCAL_ROUTE = re.compile(r"-- ([\d.]+)\n(?:\s+/.*\n)*?\s+/32 host LOCAL")
@@ -42,7 +42,7 @@ def _identity():
 
 
 def own_addresses(proc="/proc"):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the addresses at which other machines may reach this one."""
     routes = read_text(proc + "/net/fib_trie")
     addresses = {address for address in LOCAL_ROUTE.findall(routes) if not address.startswith("127.")}
@@ -67,7 +67,7 @@ def compare(manifest, host):
     recorded = manifest.get("machine", {})
     lost_addresses = [address for address in recorded.get("addresses", ()) if address not in present["addresses"]]
     has_names = manifest["host"] == host and has_hostname(manifest)
-    is_original = None  # type: Optional[bool]
+    is_original = None  # type: t.Optional[bool]
     if not has_names or (recorded and recorded["id"] != present["id"]):
         is_original = False
     elif recorded and (not lost_addresses or lost_addresses != recorded["addresses"]):

@@ -47,12 +47,12 @@ import re
 import socket
 import stat
 
+from .. import _annotations as t  # noqa: F401
 from .. import _limits
 from .._errors import FleetError
 from .._host.files import sync_path
 from .._host.paths import path_text, status, unreadable
 from .._host.store import native, replace
-from .._typing import Any, Dict, Iterator  # noqa: F401
 from .location import require_private, watching
 from .machine import has_hostname
 from .records import Manifest  # noqa: F401
@@ -74,7 +74,7 @@ SHAPE = (
     (numbers.Real, ("began", "ended", "bytes", "allocated_bytes", "files")),
     (list, ("configuration", "supporting", "absent", "package")),
     (dict, ("data", "links", "server")),
-)  # type: Any
+)  # type: t.Any
 """The fields that every manifest has, by type."""
 _ESCAPE = re.compile(r"\\.")
 _TEXT = re.compile(r'"[^"]*"')
@@ -113,7 +113,7 @@ def read(backup, name=FINISHED):
         problem = "The backup {0} is unfinished: it has no {1}".format(path_text(backup), name)
         raise FleetError(problem, remedy=CHOOSE_ANOTHER, reason="unfinished")
     require_private(backup)
-    manifest = _parse(backup, name)  # type: Any
+    manifest = _parse(backup, name)  # type: t.Any
     if not isinstance(manifest.get("format"), int):
         raise altered(backup, name, "has no valid field format")
     if manifest["format"] != FORMAT:
@@ -136,7 +136,7 @@ def peek(backup):
         manifest = _parse(backup, FINISHED)
     except FleetError:
         return {}
-    found = {}  # type: Any
+    found = {}  # type: t.Any
     for kind, fields in SHAPE + ((numbers.Real, ("rank",)),):
         for field in fields:
             if isinstance(manifest.get(field), kind):
@@ -145,7 +145,7 @@ def peek(backup):
 
 
 def _parse(backup, name):
-    # type: (str, str) -> Dict[str, Any]
+    # type: (str, str) -> dict[str, t.Any]
     """Return the JSON object in a file. Raises FleetError if it is none, or exceeds a limit."""
     if _size_of_file(backup, name) > _limits.MANIFEST.maximum:
         raise altered(backup, name, "exceeds the limit of " + _limits.MANIFEST.text)
@@ -241,14 +241,14 @@ def require_entries(backup, manifest):
 
 
 def entries(backup):
-    # type: (str) -> Iterator[Dict[str, Any]]
+    # type: (str) -> t.Iterator[dict[str, t.Any]]
     """Yield the entries, parents first. Call require_entries() before."""
     for line in _lines(backup):
         yield native(json.loads(line.decode("ascii")))
 
 
 def _lines(backup):
-    # type: (str) -> Iterator[bytes]
+    # type: (str) -> t.Iterator[bytes]
     """Yield the lines of the list. One that cannot be an entry ends the reading, however long the file is."""
     with watching(backup):
         _size_of_file(backup, ENTRIES)

@@ -8,10 +8,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._host.job import monotonic
 from .._host.progress import speed
 from .._host.workers import Throttle
-from .._typing import Any, Callable, Dict  # noqa: F401
 
 REPORT_SECONDS = 1.0
 
@@ -20,7 +20,7 @@ class Meter(object):
     """bandwidth: MB per second, or 0. report: receives the progress about once a second, and may raise to cancel."""
 
     def __init__(self, bandwidth=0, report=lambda _progress: None):
-        # type: (float, Callable[[Dict[str, Any]], None]) -> None
+        # type: (float, t.Callable[[dict[str, t.Any]], None]) -> None
         self._bandwidth = bandwidth
         self._throttle = Throttle(bandwidth)
         self._report = report

@@ -19,13 +19,13 @@ import collections
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import links
 from .._host.paths import list_dir, os_path, path_text
 from .._limits import CONFIGURATION
 from .._runtime.current import runtime
 from .._runtime.layout import is_below
-from .._typing import Any, Callable, Dict, List  # noqa: F401
 from .contents import links_on
 
 Setting = collections.namedtuple("Setting", ["name", "value", "directory"])
@@ -39,7 +39,7 @@ MAX_ENTRIES = 200
 
 
 def with_named_files(options, read_settings):
-    # type: (Dict[str, Any], Callable[[Dict[str, Any]], List[Setting]]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Callable[[dict[str, t.Any]], list[Setting]]) -> dict[str, t.Any]
     """Return the options of node_backup with more in supporting, and with the manifest's placeholders and left_out."""
     found = _NamedFiles(options)
     try:
@@ -54,10 +54,10 @@ def with_named_files(options, read_settings):
 
 class _NamedFiles(object):
     def __init__(self, options):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         self.supporting = list(options["supporting"])
-        self.placeholders = []  # type: List[str]
-        self.left_out = []  # type: List[Dict[str, str]]
+        self.placeholders = []  # type: list[str]
+        self.left_out = []  # type: list[dict[str, str]]
         self._data = _real(options["data"].values())
         self._copied = _real(options["configuration"] + options["supporting"])
         self._own = _real([options["directory"], options["state_dir"]])
@@ -135,7 +135,7 @@ class _NamedFiles(object):
 
 
 def _real(paths):
-    # type: (Any) -> List[str]
+    # type: (t.Any) -> list[str]
     return [os.path.realpath(os_path(path)) for path in paths if path]
 
 

@@ -15,11 +15,11 @@ __metaclass__ = type
 import os
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host.job import monotonic
 from .._host.paths import matches, os_path, path_text, status
 from .._product_names import product_of
-from .._typing import Any, Dict, List  # noqa: F401
 from . import damage, location, manifest, order
 from .records import Manifest  # noqa: F401
 
@@ -34,7 +34,7 @@ EXAMINE_SECONDS = 3
 
 
 def list_all(directory, source, host, find_losses):
-    # type: (str, str, str, Dict[str, Any]) -> Dict[str, Any]
+    # type: (str, str, str, dict[str, t.Any]) -> dict[str, t.Any]
     """Return the result of node_backup's state listed. source: whose backups. host: this node's inventory name."""
     location.require_mounted(directory)
     location.require_directory(directory)
@@ -58,14 +58,14 @@ def list_all(directory, source, host, find_losses):
 
 
 def hosts_with_backups(directory):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the inventory names in a directory that may also hold other things."""
     manifests = matches(os_path(directory), os.path.join("*", "*", manifest.FINISHED))
     return sorted({path_text(path.split(os.sep)[-3]) for path in manifests})
 
 
 def _described(path):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return as much about a backup as its manifest, or else its name, still shows."""
     name = path_text(os.path.basename(path))
     written = manifest.peek(path)
@@ -89,7 +89,7 @@ def _described(path):
 
 
 def _examined(path, source, host, find_losses):
-    # type: (str, str, str, Dict[str, Any]) -> Dict[str, Any]
+    # type: (str, str, str, dict[str, t.Any]) -> dict[str, t.Any]
     """Return a backup's state, its causes, and whether this machine wrote it."""
     try:
         with location.watching(path):
@@ -121,7 +121,7 @@ def _require_top_entries(path, written):
 
 
 def _state_of_members(directory, backup, source, find_losses):
-    # type: (str, Dict[str, Any], str, Dict[str, Any]) -> Dict[str, str]
+    # type: (str, dict[str, t.Any], str, dict[str, t.Any]) -> dict[str, str]
     """Return the state of the other members' parts that this node can see. They may have directories of their own."""
     states = {}
     for member in backup["members"]:

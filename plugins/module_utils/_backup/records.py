@@ -8,35 +8,35 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from .._typing import Any, Dict, List, Optional, TypedDict  # noqa: F401
+from .. import _annotations as t
 
-Machine = TypedDict("Machine", {"id": str, "addresses": "List[str]"}, total=False)
+Machine = t.TypedDict("Machine", {"id": str, "addresses": "list[str]"}, total=False)
 
-MachineComparison = TypedDict(
+MachineComparison = t.TypedDict(
     "MachineComparison",
     {
         "has_names": bool,  # this machine has the backup's inventory name and host name
-        "is_original": "Optional[bool]",  # it has written the backup; None if that cannot be told
+        "is_original": "t.Optional[bool]",  # it has written the backup; None if that cannot be told
         "host": str,  # this and the next two are its own
         "hostname": str,
-        "addresses": "List[str]",
-        "lost_addresses": "List[str]",  # those of the backup's machine that it lacks
+        "addresses": "list[str]",
+        "lost_addresses": "list[str]",  # those of the backup's machine that it lacks
     },
     total=False,
 )
 
-Undo = TypedDict(
+Undo = t.TypedDict(
     "Undo",
     {
         "time": float,  # of the stop for the restore, which identifies its point (_host/undo_points.py)
-        "backups": "List[str]",  # the names of those that have replaced the server then
+        "backups": "list[str]",  # the names of those that have replaced the server then
         "served": bool,  # the server responded before
         "is_shared": bool,  # an unfinished restore preceded it
         "furthest": str,  # the backup name that counts all restores since, if the point has several
     },
 )
 
-Manifest = TypedDict(
+Manifest = t.TypedDict(
     "Manifest",
     {
         "format": int,
@@ -49,17 +49,17 @@ Manifest = TypedDict(
         "began": float,
         "ended": float,
         "rank": float,
-        "data": "Dict[str, str]",
-        "configuration": "List[str]",
-        "supporting": "List[str]",
-        "placeholders": "List[str]",
-        "left_out": "List[Dict[str, str]]",
-        "groups": "List[Dict[str, str]]",
-        "absent": "List[str]",
-        "links": "Dict[str, str]",
-        "package": "List[str]",
-        "server": "Dict[str, Any]",  # BackupServer and BackupProof in plugin_utils/_records/full_backup.py
-        "proof": "Dict[str, Any]",
+        "data": "dict[str, str]",
+        "configuration": "list[str]",
+        "supporting": "list[str]",
+        "placeholders": "list[str]",
+        "left_out": "list[dict[str, str]]",
+        "groups": "list[dict[str, str]]",
+        "absent": "list[str]",
+        "links": "dict[str, str]",
+        "package": "list[str]",
+        "server": "dict[str, t.Any]",  # BackupServer and BackupProof in plugin_utils/_records/full_backup.py
+        "proof": "dict[str, t.Any]",
         "bytes": int,
         "allocated_bytes": int,
         "files": int,

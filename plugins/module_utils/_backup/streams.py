@@ -13,7 +13,7 @@ import errno
 import hashlib
 import os
 
-from .._typing import Any, Tuple  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 
 CHUNK_BYTES = 256 << 10
 ZEROS = b"\0" * CHUNK_BYTES
@@ -25,7 +25,7 @@ FADV_DONTNEED = 4
 
 
 def copy(reader, writer, length, meter):
-    # type: (Any, Any, int, Any) -> Tuple[int, str]
+    # type: (t.Any, t.Any, int, t.Any) -> tuple[int, str]
     """Copy at most length bytes, and return their number and SHA-256. Zeros become holes."""
     digest = hashlib.sha256()
     size = 0
@@ -60,7 +60,7 @@ def _require_reserve(descriptor):
 
 
 def checksum(reader, meter):
-    # type: (Any, Any) -> str
+    # type: (t.Any, t.Any) -> str
     """Return the SHA-256 of an open file."""
     digest = hashlib.sha256()
     for chunk in iter(lambda: reader.read(CHUNK_BYTES), b""):

@@ -16,9 +16,9 @@ import os
 import re
 import stat
 
+from .. import _annotations as t  # noqa: F401
 from .._host.files import sync_path
 from .._host.paths import list_dir, os_path, path_text, status
-from .._typing import Any, Dict, Iterator, List, Set  # noqa: F401
 from . import streams
 from .location import watching
 from .manifest import FILES, PACKAGE, altered, entries, require_entries
@@ -30,7 +30,7 @@ OF_FILE_SERVERS = re.compile(r"\.DS_Store$|\._|\.AppleDouble$|\.?@|Thumbs\.db$|d
 
 
 def read_back(backup, manifest, meter):
-    # type: (str, Manifest, Any) -> None
+    # type: (str, Manifest, t.Any) -> None
     """Flush each entry of a new backup, and then check it."""
     meter.begin("reading back", manifest["bytes"])
     require_entries(backup, manifest)
@@ -43,7 +43,7 @@ def read_back(backup, manifest, meter):
 
 
 def verify_listing(backup, manifest, meter):
-    # type: (str, Manifest, Any) -> List[str]
+    # type: (str, Manifest, t.Any) -> list[str]
     """Raise FleetError for the first file that is missing or of another size. extract.py checks the content.
 
     Return what others have added, relative to the backup. Only listed entries are ever copied, so it does no harm.
@@ -66,7 +66,7 @@ def verify_listing(backup, manifest, meter):
 
 
 def _unlisted(backup, top, listed, meter):
-    # type: (str, str, Set[int], Any) -> Iterator[str]
+    # type: (str, str, set[int], t.Any) -> t.Iterator[str]
     """Yield the outermost paths below a directory of the backup whose hashes are not listed."""
     for parent, directories, names in os.walk(os.path.join(backup, top)):
         for name in directories + names:
@@ -80,7 +80,7 @@ def _unlisted(backup, top, listed, meter):
 
 
 def stored_file(backup, entry):
-    # type: (str, Dict[str, Any]) -> str
+    # type: (str, dict[str, t.Any]) -> str
     """Return the path of an entry's file. Raises FleetError if that is missing or has another size."""
     path = os.path.join(backup, os_path(entry["path"]))
     with watching(backup):
@@ -93,13 +93,13 @@ def stored_file(backup, entry):
 
 
 def require_checksum(backup, entry, digest):
-    # type: (str, Dict[str, Any], str) -> None
+    # type: (str, dict[str, t.Any], str) -> None
     if digest != entry["sha256"]:
         raise altered(backup, entry["path"], "does not match its checksum")
 
 
 def _check(backup, entry, meter):
-    # type: (str, Dict[str, Any], Any) -> None
+    # type: (str, dict[str, t.Any], t.Any) -> None
     meter.add()
     if entry["type"] != "file":
         return

@@ -8,12 +8,12 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._runtime.layout import is_below
-from .._typing import Any, Final, Mapping  # noqa: F401
 from .manifest import FILES
 from .records import Manifest  # noqa: F401
 
-REBUILD = "rebuild"  # type: Final
+REBUILD = "rebuild"  # type: t.Final
 """A key of such a manifest, and of the marker of an unfinished rebuild. No stored backup has it."""
 
 
@@ -28,7 +28,7 @@ def marked(manifest, is_rebuild):
 
 
 def is_left_out(manifest, entry):
-    # type: (Manifest, Mapping[str, Any]) -> bool
+    # type: (Manifest, t.Mapping[str, t.Any]) -> bool
     """Return whether an entry of the backup is neither checked nor copied."""
     if REBUILD not in manifest or entry["type"] == "directory":
         return False

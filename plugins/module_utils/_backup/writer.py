@@ -21,10 +21,10 @@ import stat
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import links
 from .._host.paths import list_dir, path_text, status, unless_removed
-from .._typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401
 from . import manifest, streams
 
 NOT_STORED = (errno.EPERM, errno.EACCES, errno.EINVAL, errno.EOPNOTSUPP, errno.ENOSYS)
@@ -63,11 +63,11 @@ class Writer(object):
     """
 
     def __init__(self, backup, meter):
-        # type: (str, Any) -> None
+        # type: (str, t.Any) -> None
         self.backup = backup
         self.meter = meter
         self.totals = {"files": 0, "bytes": 0, "allocated_bytes": 0}
-        self._names = {}  # type: Dict[Tuple[int, int], Tuple[str, str]]
+        self._names = {}  # type: dict[tuple[int, int], tuple[str, str]]
         os.mkdir(os.path.join(backup, manifest.FILES), 0o700)
         os.mkdir(os.path.join(backup, manifest.PACKAGE), 0o700)
         self._entries = io.open(os.path.join(backup, manifest.ENTRIES), "wb")  # noqa: SIM115 (closed on exit)
@@ -78,7 +78,7 @@ class Writer(object):
         return self
 
     def __exit__(self, *_error):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         with self._entries, self._sums:
             for listing in (self._entries, self._sums):
                 listing.flush()
@@ -95,7 +95,7 @@ class Writer(object):
         return os.path.join(self.backup, manifest.FILES + path)
 
     def add_configuration(self, path, omit):
-        # type: (str, Iterable[str]) -> List[str]
+        # type: (str, t.Iterable[str]) -> list[str]
         """Add a file, or a directory with all below it except the paths in omit. Links stay links, and are returned."""
         if path in omit:
             return []
@@ -112,7 +112,7 @@ class Writer(object):
         return found
 
     def add_directory(self, path, source=None):
-        # type: (str, Optional[str]) -> bool
+        # type: (str, t.Optional[str]) -> bool
         """Add a directory and its parents, without content. Return False if it has gone."""
         if self.has(path):
             return True
@@ -140,7 +140,7 @@ class Writer(object):
             return self.add_open_file(path, reader)
 
     def add_open_file(self, path, reader, length=None):
-        # type: (str, Any, Optional[int]) -> bool
+        # type: (str, t.Any, t.Optional[int]) -> bool
         """Add an open file, or only so many bytes of it. Return False if its directory has gone."""
         if not self.add_directory(os.path.dirname(path)):
             return False
@@ -163,7 +163,7 @@ class Writer(object):
             self._store(reader, os.path.join(manifest.PACKAGE, os.path.basename(path)))
 
     def _store(self, reader, name, length=None):
-        # type: (Any, str, Optional[int]) -> None
+        # type: (t.Any, str, t.Optional[int]) -> None
         info = os.fstat(reader.fileno())
         if length is None:
             length = info.st_size
@@ -190,7 +190,7 @@ class Writer(object):
         self._list(manifest.FILES + path, "link", info, target=path_text(target))
 
     def _list(self, name, kind, info, **details):
-        # type: (str, str, os.stat_result, Any) -> None
+        # type: (str, str, os.stat_result, t.Any) -> None
         owner = (info.st_uid, info.st_gid)
         if owner not in self._names:
             self._names[owner] = (_name_of(pwd.getpwuid, info.st_uid), _name_of(grp.getgrgid, info.st_gid))
@@ -211,7 +211,7 @@ class Writer(object):
 
 
 def _name_of(look_up, number):
-    # type: (Callable[[int], Any], int) -> str
+    # type: (t.Callable[[int], t.Any], int) -> str
     """Return the name of a user or group, or "" if the host has none for that number."""
     try:
         return str(look_up(number)[0])
@@ -228,7 +228,7 @@ def _imitate(path, info, needed):
 
 
 def _if_stored(operation, *arguments):
-    # type: (Callable[..., None], Any) -> None
+    # type: (t.Callable[..., None], t.Any) -> None
     """Do what the storage may not support."""
     try:
         operation(*arguments)

@@ -17,6 +17,7 @@ import socket
 import stat
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import files, links
 from .._host.mounts import mount_table
@@ -24,7 +25,6 @@ from .._host.paths import free_space, os_path, path_text
 from .._host.store import read_json, write_json
 from .._runtime.layout import is_below
 from .._text import byte_size
-from .._typing import Any, Callable, Dict  # noqa: F401
 from . import damage, groups, location, machine, manifest, order, streams
 from .contents import Contents, Size, measure, outermost  # noqa: F401 (Size is read by type comments)
 from .disk_watch import writing_in
@@ -46,14 +46,14 @@ class Backup(object):
     """The backup that the options of node_backup name."""
 
     def __init__(self, options):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         self.options = options
         self.directory = options["directory"]
         self.state_dir = os_path(options["state_dir"])
         self.path = location.path_of(self.directory, options["host"], options["name"])
 
     def check(self, contents, size):
-        # type: (Contents, Size) -> Dict[str, Any]
+        # type: (Contents, Size) -> dict[str, t.Any]
         """Return the result of a dry run. Raises FleetError if the backup cannot be written."""
         if manifest.is_finished(self.path):
             return self._existing()
@@ -111,7 +111,7 @@ class Backup(object):
             raise FleetError(problem, remedy=remedy.format(path_text(parent)), reason="directory")
 
     def copy(self, copy_data, meter, prove=None, find_losses=None):
-        # type: (Callable[[Dict[str, str], Writer, str], None], Meter, Any, Any) -> Dict[str, Any]
+        # type: (t.Callable[[dict[str, str], Writer, str], None], Meter, t.Any, t.Any) -> dict[str, t.Any]
         """Copy everything and read it back. The functions are the product's: for its live data, a trial and damage.py."""
         meter.begin("measuring")
         contents = Contents(self.options)
@@ -156,7 +156,7 @@ class Backup(object):
             files.remove_entry(stage)
 
     def _prove(self, written, meter, prove, find_losses):
-        # type: (Manifest, Meter, Any, Any) -> Dict[str, Any]
+        # type: (Manifest, Meter, t.Any, t.Any) -> dict[str, t.Any]
         """Return as much of the proof as the node can give, with the findings of any damage."""
         findings = []
         if find_losses:
@@ -165,7 +165,7 @@ class Backup(object):
         losses = [found for found in findings if found["severity"] == "blocker"]
         if losses:
             return {"method": "read", "detail": "the server is damaged", "damage": losses}
-        proof = {}  # type: Dict[str, Any]
+        proof = {}  # type: dict[str, t.Any]
         if prove:
             with writing_in(self.state_dir):
                 proof.update(prove(self.path, written, self.state_dir, meter))
@@ -184,9 +184,9 @@ class Backup(object):
         location.require_private(self.path, forbidden=stat.S_IRWXG | stat.S_IRWXO)
 
     def _fill(self, contents, copy_data, meter):
-        # type: (Contents, Callable[[Dict[str, str], Writer, str], None], Meter) -> Manifest
+        # type: (Contents, t.Callable[[dict[str, str], Writer, str], None], Meter) -> Manifest
         """Copy the files, and return the manifest."""
-        written = {key: self.options[key] for key in ("name", "host", "product", "version", "server")}  # type: Any
+        written = {key: self.options[key] for key in ("name", "host", "product", "version", "server")}  # type: t.Any
         written.update(format=manifest.FORMAT, hostname=socket.gethostname(), began=time.time())
         written["rank"] = max(written["began"], order.next_rank(self.directory, self.options["host"]))
         written["machine"] = machine.describe()
@@ -216,7 +216,7 @@ class Backup(object):
             raise FleetError(error.problem, remedy=remedy, **error.facts)
 
     def finish(self, check_mode):
-        # type: (bool) -> Dict[str, Any]
+        # type: (bool) -> dict[str, t.Any]
         """Write the manifest of a pending backup, with its proof."""
         if manifest.is_finished(self.path):
             return self._existing()
@@ -232,13 +232,13 @@ class Backup(object):
         return self._result(written, changed=True)
 
     def _existing(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         written = manifest.read(self.path)
         manifest.require_own(self.path, written, self.options["host"])
         return self._result(written, changed=False)
 
     def _result(self, written, changed):
-        # type: (Manifest, bool) -> Dict[str, Any]
+        # type: (Manifest, bool) -> dict[str, t.Any]
         top = os.path.join(path_text(self.path), manifest.FILES)
         return {
             "changed": changed,
@@ -269,19 +269,19 @@ def _copy_configuration(contents, writer):
 
 
 def _record(state_dir):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return the path of the unfinished backup, and from 0.8.0 its mount; or {}."""
     return read_json(os.path.join(state_dir, UNFINISHED))
 
 
 def _is_mounted(record):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     point = os_path(record.get("mount", os.sep))
     return point == os.sep or point in mount_table()
 
 
 def _is_out_of_reach(record):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether the storage of the unfinished backup is away, so that the backup may still exist."""
     if "path" not in record:
         return False
@@ -299,7 +299,7 @@ def unfinished(state_dir):
 
 
 def discard(state_dir, meter):
-    # type: (str, Meter) -> Dict[str, Any]
+    # type: (str, Meter) -> dict[str, t.Any]
     """Remove the backup that this node has left unfinished. While its storage is away, the record stays."""
     path = unfinished(state_dir)
     if path:

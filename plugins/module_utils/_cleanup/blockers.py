@@ -19,11 +19,11 @@ __metaclass__ = type
 import itertools
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .. import _product_names
 from .._errors import split_remedy
 from .._host import change_record, journal, lock, restart_record, run_state
 from .._host.store import read_json
-from .._typing import Any, Dict, Iterable, Iterator, List  # noqa: F401
 from .._verdict import objection
 
 OPEN = {
@@ -36,13 +36,13 @@ OPEN = {
 
 
 def find(state_dir, accept, products=tuple(_product_names.ALL)):
-    # type: (str, List[str], Iterable[str]) -> List[str]
+    # type: (str, list[str], t.Iterable[str]) -> list[str]
     """Return one sentence for the host's lock, and for each unfinished or unverified change of some products."""
     restore = run_state.unfinished_restore(state_dir)
     if restore:  # it ends every other change
         subject, _remedy = run_state.describe_restore(restore)
         return [subject + " is unfinished"]
-    sentences = []  # type: List[str]
+    sentences = []  # type: list[str]
     for product in products:
         state = run_state.state(state_dir, product)
         for sentence in itertools.chain(_unfinished(state), _unverified(state_dir, state, accept)):
@@ -52,7 +52,7 @@ def find(state_dir, accept, products=tuple(_product_names.ALL)):
 
 
 def _unfinished(state):
-    # type: (Dict[str, Any]) -> Iterator[str]
+    # type: (dict[str, t.Any]) -> t.Iterator[str]
     if state["lock"]:
         yield "the node is locked by {0}".format(lock.holder(state["lock"]))
     for change in (state["swap"], state["installation"], state["join"]):
@@ -67,7 +67,7 @@ def _unfinished(state):
 
 
 def _unverified(state_dir, state, accept):
-    # type: (str, Dict[str, Any], List[str]) -> Iterator[str]
+    # type: (str, dict[str, t.Any], list[str]) -> t.Iterator[str]
     unverified_ids = [change["id"] for change in state["unproved"]]
     if state.get("service_unverified"):
         unverified_ids.append(state["swap"]["id"])

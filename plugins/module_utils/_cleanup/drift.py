@@ -18,6 +18,7 @@ __metaclass__ = type
 import collections
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .. import _product_names
 from .._evidence import RELAPSED
 from .._host import run_state
@@ -30,7 +31,6 @@ from .._influxdb.snapshot import snapshot
 from .._node_state import APPLIED, FINDINGS, Evidence, state_of
 from .._packages import installed
 from .._release import number
-from .._typing import Any, Callable, Dict, Iterable, Iterator, List  # noqa: F401
 from . import container, relapse
 
 Finding = collections.namedtuple("Finding", ["id", "problem", "remedy"])
@@ -45,7 +45,7 @@ DRIFTED_STATES = ("downgraded", "diverged")
 
 
 def find(state_dir, run, products=tuple(_product_names.ALL)):
-    # type: (str, Callable[[List[str]], Any], Iterable[str]) -> Iterator[Finding]
+    # type: (str, t.Callable[[list[str]], t.Any], t.Iterable[str]) -> t.Iterator[Finding]
     """Yield the findings of each product."""
     for product in products:
         state = run_state.state(state_dir, product)
@@ -87,7 +87,7 @@ def find(state_dir, run, products=tuple(_product_names.ALL)):
 
 
 def standing_upgrades(state_dir, products):
-    # type: (str, Iterable[str]) -> List[Dict[str, Any]]
+    # type: (str, t.Iterable[str]) -> list[dict[str, t.Any]]
     """Return the result upgrades of node_cleanup: each product's last change, if that can still be rolled back."""
     upgrades = []
     for product in products:
@@ -101,7 +101,7 @@ def standing_upgrades(state_dir, products):
 
 
 def _relapse(state_dir, product, backup, container_state, run):
-    # type: (str, str, str, container.ContainerState, Callable[[List[str]], Any]) -> str
+    # type: (str, str, str, container.ContainerState, t.Callable[[list[str]], t.Any]) -> str
     if not run_state.container(state_dir, product):
         return relapse.problem(state_dir, product, backup, run)
     if container_state.is_down:  # that is a finding of its own
@@ -112,7 +112,7 @@ def _relapse(state_dir, product, backup, container_state, run):
 
 
 def _installed_version(backup, run):
-    # type: (str, Callable[[List[str]], Any]) -> str
+    # type: (str, t.Callable[[list[str]], t.Any]) -> str
     """Return the installed version of the package that a change is about, or "" if there is none."""
     before = read_json(os.path.join(backup, "swap", "before.json"))
     new_name = before.get("successor")  # only if the change gave the package another name
@@ -129,7 +129,7 @@ def _installed_version(backup, run):
 
 
 def _is_only_copy(manifest):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether a snapshot has shards, while the data directory that it was taken from has none."""
     # Shards of _internal do not count, because an empty server of 1.x creates that database by itself.
     if all(is_internal(name) for name in manifest.get("shards", ())):

@@ -14,6 +14,7 @@ __metaclass__ = type
 import glob
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.location import JOB, RESTORE_JOB
 from .._host import execution
 from .._host.job import Lock
@@ -21,7 +22,6 @@ from .._host.paths import matches, path_text
 from .._host.store import read_json
 from .._packages.deb.conffiles import REBUILT
 from .._packages.rpm.rpm_file import BUILD_HOST
-from .._typing import Any, Callable, Dict, List  # noqa: F401
 from . import former_formats, leftovers
 
 FILES = (
@@ -45,7 +45,7 @@ LOCKS = (
 
 
 def find(state_dir, run, root=""):
-    # type: (str, Callable[[List[str]], Any], str) -> List[Dict[str, str]]
+    # type: (str, t.Callable[[list[str]], t.Any], str) -> list[dict[str, str]]
     """Return kind (file, process or package) and name of each item. root prefixes the fixed paths in tests."""
     items = [{"kind": "file", "name": path_text(path)} for path in _files(state_dir, root)]
     items += [{"kind": "process", "name": name} for name in _running_processes(state_dir)]
@@ -54,7 +54,7 @@ def find(state_dir, run, root=""):
 
 
 def _files(state_dir, root):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return the file of CouchDB's former formats, the matches of FILES, and our entries beside the service's directories."""
     paths = former_formats.find(state_dir, root)
     for pattern in FILES:
@@ -65,7 +65,7 @@ def _files(state_dir, root):
 
 
 def _running_processes(state_dir):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Name the background processes that hold their locks."""
     names = []
     for name, pattern in LOCKS:
@@ -80,7 +80,7 @@ def _running_processes(state_dir):
 
 
 def _rebuilt_packages(run):
-    # type: (Callable[[List[str]], Any]) -> List[str]
+    # type: (t.Callable[[list[str]], t.Any]) -> list[str]
     """Return the names of the installed packages that the collection has rebuilt."""
     debs = run(["dpkg-query", "-W", "-f", "${Package} ${Status} ${" + REBUILT + "}\n"]).out
     rpms = run(["rpm", "-qa", "--nodigest", "--nosignature", "--qf", "%{NAME} %{BUILDHOST}\n"]).out

@@ -19,6 +19,7 @@ __metaclass__ = type
 import io
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import name_list
 from .._host import files, run_state
 from .._host.binding import Binding
@@ -28,7 +29,6 @@ from .._packages import installed
 from .._product_names import COUCHDB
 from .._release import number
 from .._runtime.layout import Layout
-from .._typing import Any, Callable, Dict, List  # noqa: F401
 from . import container, leftovers
 
 NAME = "00-dbfleet-rollback.ini"
@@ -47,7 +47,7 @@ EDITED = "it has settings of yours. Move them to another file in local.d, and ru
 
 
 def items(state_dir, needed_by):
-    # type: (str, List[str]) -> List[leftovers.Item]
+    # type: (str, list[str]) -> list[leftovers.Item]
     """Return the files as items of a cleanup. needed_by: the other members that may need the former formats."""
     found = []
     for path in find(state_dir):
@@ -61,7 +61,7 @@ def items(state_dir, needed_by):
 
 
 def empty(removable):
-    # type: (List[leftovers.Item]) -> None
+    # type: (list[leftovers.Item]) -> None
     """Remove the settings from the files among a cleanup's items."""
     for item in removable:
         if item.kind == KIND:
@@ -84,7 +84,7 @@ def _is_emptied(path):
 
 
 def readers(state_dir, run):
-    # type: (str, Callable[[List[str]], Any]) -> Dict[str, Any]
+    # type: (str, t.Callable[[list[str]], t.Any]) -> dict[str, t.Any]
     """Return the node's installed version of CouchDB, or "" if that is unknown, and those that it can roll back to."""
     backups = run_state.backups(os.path.join(state_dir, "backup"))
     sources = [name.split("-")[1] for name in backups if name.startswith(COUCHDB + "-")]
@@ -93,18 +93,18 @@ def readers(state_dir, run):
 
 
 def find(state_dir, root=""):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return those of paths() that still have settings."""
     return [path for path in paths(state_dir, root) if not _is_emptied(path)]
 
 
 def emptied(state_dir):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     return [path for path in paths(state_dir) if _is_emptied(path)]
 
 
 def paths(state_dir, root=""):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return the host's paths of the file. root prefixes the default directory in tests."""
     layout = Layout.of(Binding(state_dir, COUCHDB).read())
     candidates = read_json(os.path.join(state_dir, leftovers.RECORD)).get("former_formats", [])
@@ -116,7 +116,7 @@ def paths(state_dir, root=""):
 
 
 def _backed_up_directories(state_dir):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return CouchDB's configuration directories. A backup has their files under the original paths."""
     directories = []
     for backup in leftovers.backups(state_dir):

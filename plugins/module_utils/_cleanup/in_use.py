@@ -19,15 +19,14 @@ import os
 
 from .._host import procfs
 from .._host.paths import path_text
-from .._typing import Dict, List  # noqa: F401
 from .leftovers import walk
 
 
 def used_paths(directories, proc="/proc"):
-    # type: (List[str], str) -> Dict[str, str]
+    # type: (list[str], str) -> dict[str, str]
     """Return how each path is used, as the end of a sentence. directories are the live directories of the service."""
     # Of several uses of a path, the last one is reported.
-    used = {}  # type: Dict[str, str]
+    used = {}  # type: dict[str, str]
     for pid in procfs.pids(proc):
         use = "is in use by process {0}".format(pid)
         for path in _paths_of_process(pid, proc):
@@ -43,7 +42,7 @@ def used_paths(directories, proc="/proc"):
 
 
 def reason(root, used):
-    # type: (str, Dict[str, str]) -> str
+    # type: (str, dict[str, str]) -> str
     """Return why root must stay, which is the use of the first path at or below it, or ""."""
     used_below = [path for path in used if (path + os.sep).startswith(root + os.sep)]
     if not used_below:
@@ -53,7 +52,7 @@ def reason(root, used):
 
 
 def _paths_of_process(pid, proc):
-    # type: (int, str) -> List[str]
+    # type: (int, str) -> list[str]
     """Return the paths that a process runs, works in, has open or mapped, or names on its command line."""
     # Any argument may be a path, also in the form --flag=PATH.
     paths = [argument.rpartition("=")[2] for argument in procfs.command_line(pid, proc)]

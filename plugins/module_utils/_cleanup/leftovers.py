@@ -24,6 +24,7 @@ __metaclass__ = type
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._backup import location, manifest
 from .._host import procfs
 from .._host.change_record import has_new_copy, old_copy_was_written
@@ -38,7 +39,6 @@ from .._influxdb.storage.shard_conversion import KEPT, Conversion
 from .._influxdb.trial.workspace import Workspace
 from .._product_names import COUCHDB, product_of
 from .._swap.places import RESTORE_SUFFIX
-from .._typing import Any, Dict, Iterator, List, Optional, Set  # noqa: F401
 
 # The kinds of item, as node_cleanup reports them.
 BACKUP = "backup"
@@ -76,7 +76,7 @@ class Item(object):
     """
 
     def __init__(self, kind, path, parts=None, kept=""):
-        # type: (str, str, Optional[List[str]], str) -> None
+        # type: (str, str, t.Optional[list[str]], str) -> None
         self.kind = kind
         self.path = path
         self.parts = [path] if parts is None else parts
@@ -84,7 +84,7 @@ class Item(object):
 
 
 def find(state_dir, directories):
-    # type: (str, List[str]) -> List[Item]
+    # type: (str, list[str]) -> list[Item]
     """Return all items that have parts, in the order of their removal. directories are those of the service."""
     # These go first, because only the backup says what they are.
     items = converted_items(state_dir)
@@ -109,7 +109,7 @@ def _has_accepted_loss(backup):
 
 
 def _loss_records(backup):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the files that tell a later cleanup which items are last copies."""
     if not _has_accepted_loss(backup):
         return []
@@ -117,7 +117,7 @@ def _loss_records(backup):
 
 
 def _mark_last_copies(items, backup, state_dir):
-    # type: (List[Item], str, str) -> None
+    # type: (list[Item], str, str) -> None
     """Give the kind NEWER_DATA to the items that hold a change's data as it was before."""
     snapshots = os.path.join(backup, "snapshots")
     paths = {snapshots}
@@ -134,10 +134,10 @@ def _mark_last_copies(items, backup, state_dir):
 
 
 def _full_backups(state_dir):
-    # type: (str) -> List[Item]
+    # type: (str) -> list[Item]
     """Return the backups that one-way upgrades took by default, and what a killed backup has left."""
     top = os.path.join(state_dir, location.IN_STATE_DIR)
-    parts = []  # type: List[str]
+    parts = []  # type: list[str]
     for host in _subdirectories(top):
         for backup in _subdirectories(host):
             parts += children(backup)
@@ -152,20 +152,20 @@ def _full_backups(state_dir):
 
 
 def _subdirectories(directory):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Follow no link, which may lead to the backups of other nodes."""
     return [path for path in children(directory) if _is_directory(path)]
 
 
 def backups(state_dir):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the backup directories that the collection created."""
     entries = children(os.path.realpath(os.path.join(state_dir, "backup")))
     return [path for path in entries if _BACKUP_NAME.match(os.path.basename(path)) and _is_directory(path)]
 
 
 def recorded_directories(state_dir):
-    # type: (str) -> Set[str]
+    # type: (str) -> set[str]
     """Return the directories of the service that the backups, a cleanup or a restore have recorded."""
     recorded = read_json(os.path.join(state_dir, RECORD)).get("directories", [])
     directories = {os_path(path) for path in recorded}
@@ -175,9 +175,9 @@ def recorded_directories(state_dir):
 
 
 def service_directories(backup):
-    # type: (str) -> Set[str]
+    # type: (str) -> set[str]
     """Return the directories of the service, as a change's swaps, snapshots, join and conversion recorded them."""
-    paths = []  # type: List[str]
+    paths = []  # type: list[str]
     for swap in _children_named(backup, _SWAP_NAME):
         before = read_json(os.path.join(swap, "before.json"))
         entries = before.get("keep", []) + before.get("folders", [])
@@ -199,9 +199,9 @@ def service_directories(backup):
 
 
 def converted_items(state_dir):
-    # type: (str) -> List[Item]
+    # type: (str) -> list[Item]
     """Return the data and metadata of InfluxDB 1.x that 2.x has replaced."""
-    items = []  # type: List[Item]
+    items = []  # type: list[Item]
     for backup in backups(state_dir):
         if RETIRED_MARK in os.path.basename(backup):
             continue
@@ -212,10 +212,10 @@ def converted_items(state_dir):
 
 
 def _items_of_conversion(record):
-    # type: (Dict[str, Any]) -> List[Item]
+    # type: (dict[str, t.Any]) -> list[Item]
     """Return the items in the directories of 1.x: "data", "meta" and "wal"."""
     kept = _reason_to_keep_old_copy(record)
-    items = []  # type: List[Item]
+    items = []  # type: list[Item]
     for part, recorded_path in sorted(record["old"].items()):
         directory = os.path.realpath(os_path(recorded_path))
         entries = [path for path in children(directory) if _belongs_to_old_copy(path, part)]
@@ -228,7 +228,7 @@ def _items_of_conversion(record):
 
 
 def _reason_to_keep_old_copy(record):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return why the data of 1.x must stay after a conversion, or ""."""
     if old_copy_was_written(record):
         return "1.x has written to it since the upgrade to 2.x"
@@ -249,12 +249,12 @@ def _belongs_to_old_copy(path, part):
 
 
 def _items_in_backup(backup):
-    # type: (str) -> List[Item]
+    # type: (str) -> list[Item]
     """Split a backup directory into the backup proper, its snapshots, and the data that rollbacks moved aside."""
     snapshots = os.path.join(backup, "snapshots")
     # InfluxDB 2's replaced metadata files have the tokens and notebooks that its rollback could not keep.
     holders = _children_named(backup, _SWAP_NAME) + _children_named(backup, "metadata$")
-    newer_data = []  # type: List[str]
+    newer_data = []  # type: list[str]
     for holder in holders:
         newer_data += _children_named(holder, r"(aside|influxd\.\w+\.newer)-\d+$")
 
@@ -263,7 +263,7 @@ def _items_in_backup(backup):
         # Migration state: it permits the removal of the 0.7 shards and the next upgrade.
         excluded.append(os.path.join(backup, "proved.json"))
     excluded += _loss_records(backup)
-    parts = []  # type: List[str]
+    parts = []  # type: list[str]
     for directory in [backup] + holders:
         parts += [path for path in children(directory) if path not in excluded]
 
@@ -273,7 +273,7 @@ def _items_in_backup(backup):
 
 
 def _items_beside(directory):
-    # type: (str) -> Iterator[Item]
+    # type: (str) -> t.Iterator[Item]
     """Yield the items in the directories that have the name of a service's directory with one of our suffixes."""
     for path in children(os.path.dirname(directory)):
         if not path.startswith(directory) or not _is_directory(path):
@@ -302,7 +302,7 @@ def _reason_to_keep_original_shards(data_dir):
 
 
 def _indivisible_parts(directory, depth=1):
-    # type: (str, int) -> Iterator[str]
+    # type: (str, int) -> t.Iterator[str]
     """Yield what stays or goes as a whole: DATABASE/POLICY/SHARD, DATABASE/_series and stray files.
 
     depth is that of the directory's entries.
@@ -330,7 +330,7 @@ def _holds_only_indexes(part):
 
 
 def children(path):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the sorted entries of a directory; none for a file or a symbolic link."""
     if not _is_directory(path):
         return []
@@ -338,7 +338,7 @@ def children(path):
 
 
 def walk(path):
-    # type: (str) -> Iterator[str]
+    # type: (str) -> t.Iterator[str]
     """Yield path and everything below it, without following symbolic links."""
     yield path
     for child in children(path):
@@ -347,7 +347,7 @@ def walk(path):
 
 
 def _children_named(directory, pattern):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     return [path for path in children(directory) if re.match(pattern, os.path.basename(path))]
 
 

@@ -13,6 +13,7 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .. import _product_names
 from .._backup import location
 from .._host import change_record, latest
@@ -24,7 +25,6 @@ from .._product_names import COUCHDB, INFLUXDB, product_of
 from .._runtime import successor
 from .._runtime.container import Container
 from .._runtime.layout import is_below
-from .._typing import Any, Dict, Iterable, List, Set, Tuple  # noqa: F401
 from . import leftovers
 
 DIRECTORIES = "directories_by_product"
@@ -32,7 +32,7 @@ DIRECTORIES = "directories_by_product"
 
 
 def add_directories(record, product, directories):
-    # type: (Dict[str, Any], str, Iterable[str]) -> None
+    # type: (dict[str, t.Any], str, t.Iterable[str]) -> None
     """Note in the content of leftovers.RECORD that some directories are a product's."""
     by_product = record.setdefault(DIRECTORIES, {})
     known = set(by_product.get(product, []))
@@ -40,7 +40,7 @@ def add_directories(record, product, directories):
 
 
 def directories_by_product(state_dir):
-    # type: (str) -> Dict[str, List[str]]
+    # type: (str) -> dict[str, list[str]]
     """Return the directories of each product's service, as far as the backups, a cleanup or a restore show them."""
     record = {DIRECTORIES: read_json(os.path.join(state_dir, leftovers.RECORD)).get(DIRECTORIES, {})}
     for backup in leftovers.backups(state_dir):
@@ -53,7 +53,7 @@ def directories_by_product(state_dir):
 
 
 def split(items, state_dir, products):
-    # type: (List[leftovers.Item], str, List[str]) -> Tuple[List[leftovers.Item], List[leftovers.Item]]
+    # type: (list[leftovers.Item], str, list[str]) -> tuple[list[leftovers.Item], list[leftovers.Item]]
     """Return the items that only some products need, and the other items, each with the reason why it stays."""
     if set(products) == set(_product_names.ALL):
         return items, []
@@ -61,7 +61,7 @@ def split(items, state_dir, products):
     own = []
     foreign = []
     for item in items:
-        parts_by_others = {}  # type: Dict[Tuple[str, ...], List[str]]
+        parts_by_others = {}  # type: dict[tuple[str, ...], list[str]]
         for part in item.parts:
             others = owners.of(item, part).difference(products)
             parts_by_others.setdefault(tuple(sorted(others)), []).append(part)
@@ -74,12 +74,12 @@ def split(items, state_dir, products):
 
 
 def _reason(products):
-    # type: (Tuple[str, ...]) -> str
+    # type: (tuple[str, ...]) -> str
     return "{0} may need it, which this run has not selected".format(_product_names.labels(products, "or"))
 
 
 def _owners_of_container_files(state_dir):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     """Return the product of each staged file that describes a container, by its name. These files hold secrets."""
     stage = os.path.join(state_dir, "stage")
     owners = {}
@@ -112,7 +112,7 @@ class _Owners(object):
             os.path.join(state_dir, location.TRIAL_CLONE): COUCHDB,
         }
         self._by_place.update({item.path: INFLUXDB for item in leftovers.converted_items(state_dir)})
-        self._by_package = {}  # type: Dict[str, str]
+        self._by_package = {}  # type: dict[str, str]
         with_backup = set()
         for backup in leftovers.backups(state_dir):
             product = product_of(os.path.basename(backup))
@@ -128,7 +128,7 @@ class _Owners(object):
             self._with_staged.update(self._of_staged(path))
 
     def of(self, item, part):
-        # type: (leftovers.Item, str) -> Set[str]
+        # type: (leftovers.Item, str) -> set[str]
         """Return the products that may need a part of an item."""
         if item.kind == leftovers.STAGED:
             return self._of_staged(part) or self._with_staged
@@ -138,7 +138,7 @@ class _Owners(object):
         return self._of_directory_beside(item.path) or self._on_record
 
     def _of_staged(self, path):
-        # type: (str) -> Set[str]
+        # type: (str) -> set[str]
         """Return the product of a staged file, or of its record. A custom package's name is in the backups."""
         staged_name = os.path.basename(path)
         if staged_name in self._by_staged_name:
@@ -148,7 +148,7 @@ class _Owners(object):
         return {self._by_package.get(name) or product_of(name)} - {""}
 
     def _of_directory_beside(self, path):
-        # type: (str) -> Set[str]
+        # type: (str) -> set[str]
         """Return the products of the directory DIR, given DIR.dbfleet-SUFFIX."""
         directory = os.path.realpath(path.rpartition(".dbfleet-")[0])
         products = set()

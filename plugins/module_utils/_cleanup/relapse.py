@@ -15,6 +15,7 @@ __metaclass__ = type
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs
 from .._host.binding import Binding
 from .._host.job import finish, monotonic
@@ -23,13 +24,12 @@ from .._host.store import read_json
 from .._http.ready import Probe
 from .._runtime.current import selected
 from .._swap import health
-from .._typing import Any, Callable, Dict, List  # noqa: F401
 
 _SERVICE_FILE = re.compile(r".*/([^/@]+)\.service$|/etc/(?:rc\.d/)?init\.d/([^/]+)$")
 
 
 def problem(state_dir, product, backup, run):
-    # type: (str, str, str, Callable[[List[str]], Any]) -> str
+    # type: (str, str, str, t.Callable[[list[str]], t.Any]) -> str
     """Return what is wrong with the server that a change has upgraded, or ""."""
     before = read_json(os.path.join(backup, "swap", "before.json"))
     server = before.get("server", {})
@@ -61,7 +61,7 @@ def problem_of_container(state_dir, product, backup):
 
 
 def _name_in_files(before):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     for entry in before.get("service", ()):
         match = _SERVICE_FILE.match(entry["dest"])
         if match:

@@ -24,6 +24,7 @@ import os
 import stat
 from collections import Counter
 
+from .. import _annotations as t  # noqa: F401
 from .. import _product_names
 from .._backup.location import JOB
 from .._errors import FleetError
@@ -36,7 +37,6 @@ from .._host.paths import list_dir, os_path, path_text
 from .._host.store import make_dir, read_json, write_json
 from .._influxdb.trial.workspace import Workspace
 from .._product_names import product_of
-from .._typing import Any, Dict, Iterator, List, Tuple  # noqa: F401
 from . import blockers, drift, former_formats, in_use, leftovers, ownership
 from .container import remove_view
 from .leftovers import RECORD
@@ -48,7 +48,7 @@ BLOCK_BYTES = 512
 
 
 def clean(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return the result of node_cleanup. Raises FleetError, with that result, if the node still needs its backups."""
     for path in [params["state_dir"]] + params["data_dirs"]:
         if not os.path.isabs(path) or os.path.realpath(os_path(path)) == os.sep:
@@ -68,7 +68,7 @@ def clean(params, check_mode):
 
 
 def usage(state_dir, product=""):
-    # type: (str, str) -> Dict[str, int]
+    # type: (str, str) -> dict[str, int]
     """Return the size of a product's leftovers or of all, and the disk space that only they occupy. Takes no lock."""
     items = leftovers.find(state_dir, _service_directories(state_dir, []))
     if product:
@@ -79,7 +79,7 @@ def usage(state_dir, product=""):
 
 @contextlib.contextmanager
 def _locked(state_dir, mode):
-    # type: (str, int) -> Iterator[None]
+    # type: (str, int) -> t.Iterator[None]
     """Hold the flock that a run needs to take the node's lock. Unlike that lock, it ends with this process."""
     descriptor = os.open(state_dir, os.O_RDONLY)
     try:
@@ -93,7 +93,7 @@ def _locked(state_dir, mode):
 
 
 def _clean(state_dir, params, check_mode):
-    # type: (str, Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (str, dict[str, t.Any], bool) -> dict[str, t.Any]
     products = params.get("products") or _product_names.ALL
     if _product_names.INFLUXDB in products and not check_mode:
         _cancel_abandoned_trial(state_dir, params["accept"], products)
@@ -109,7 +109,7 @@ def _clean(state_dir, params, check_mode):
 
     # A rollback needs the backup, the snapshot and the staged package. So the removal of any item ends all
     # rollbacks of the selected products.
-    backups = []  # type: List[str]
+    backups = []  # type: list[str]
     if removable:
         backups = [path for path in leftovers.backups(state_dir) if product_of(os.path.basename(path)) in products]
     intact_backups = [backup for backup in backups if not os.path.exists(os.path.join(backup, CLEANED))]
@@ -134,7 +134,7 @@ def _clean(state_dir, params, check_mode):
 
 
 def _couchdb_versions(state_dir, params):
-    # type: (str, Dict[str, Any]) -> Dict[str, Any]
+    # type: (str, dict[str, t.Any]) -> dict[str, t.Any]
     """Return the part of the result from which the controller decides on the other members' former formats."""
     if _product_names.COUCHDB not in (params.get("products") or _product_names.ALL):
         return {}
@@ -142,7 +142,7 @@ def _couchdb_versions(state_dir, params):
 
 
 def _restores_that_need(items, state_dir, products):
-    # type: (List[leftovers.Item], str, List[str]) -> List[str]
+    # type: (list[leftovers.Item], str, list[str]) -> list[str]
     """Return the backups whose restores can be undone only with some of these items."""
     paths = {item.path for item in items}
     backups = []
@@ -154,7 +154,7 @@ def _restores_that_need(items, state_dir, products):
 
 
 def _cancel_abandoned_trial(state_dir, accept, products):
-    # type: (str, List[str], List[str]) -> None
+    # type: (str, list[str], list[str]) -> None
     """Stop and remove a trial that a killed run has left running."""
     trial = Workspace(state_dir)
     if trial.lock.is_free():
@@ -165,12 +165,12 @@ def _cancel_abandoned_trial(state_dir, accept, products):
 
 
 def _unaccepted_drift(state_dir, accept, products):
-    # type: (str, List[str], List[str]) -> List[drift.Finding]
+    # type: (str, list[str], list[str]) -> list[drift.Finding]
     return [finding for finding in drift.find(state_dir, run_command, products) if finding.id not in accept]
 
 
 def _service_directories(state_dir, data_dirs):
-    # type: (str, List[str]) -> List[str]
+    # type: (str, list[str]) -> list[str]
     """Return the service's directories: data_dirs, and those that the backups or an earlier cleanup recorded.
 
     One that is a symbolic link appears twice, because leftovers may be beside the link or beside its target.
@@ -192,7 +192,7 @@ def _service_directories(state_dir, data_dirs):
 
 
 def _live_directories(state_dir, directories):
-    # type: (str, List[str]) -> List[str]
+    # type: (str, list[str]) -> list[str]
     """Return the service's directories, without those that a conversion has replaced or a rollback has moved aside."""
     replaced = set()
     for item in leftovers.converted_items(state_dir):
@@ -203,7 +203,7 @@ def _live_directories(state_dir, directories):
 
 
 def _mark_items_to_keep(items, state_dir, used, remove_newer_data):
-    # type: (List[leftovers.Item], str, Dict[str, str], bool) -> None
+    # type: (list[leftovers.Item], str, dict[str, str], bool) -> None
     """Give each item that must stay its reason. used is the result of in_use.used_paths()."""
     is_state_dir = any(os.path.exists(os.path.join(state_dir, name)) for name in CHANGE_RECORDS)
     for item in items:
@@ -218,7 +218,7 @@ def _mark_items_to_keep(items, state_dir, used, remove_newer_data):
 
 
 def _refuse_if_backups_are_needed(state_dir, accept, products, result):
-    # type: (str, List[str], List[str], Dict[str, Any]) -> None
+    # type: (str, list[str], list[str], dict[str, t.Any]) -> None
     """Raise FleetError with the result: for all blockers, or else for the first drift that is not accepted."""
     reasons = blockers.find(state_dir, accept, products)
     if reasons:
@@ -236,16 +236,16 @@ def _refuse_if_backups_are_needed(state_dir, accept, products, result):
 
 
 def _refusal(reasons, remedy, result):
-    # type: (List[str], str, Dict[str, Any]) -> FleetError
-    facts = dict(result, changed=False, reason="blocked", blockers=reasons)  # type: Dict[str, Any]
+    # type: (list[str], str, dict[str, t.Any]) -> FleetError
+    facts = dict(result, changed=False, reason="blocked", blockers=reasons)  # type: dict[str, t.Any]
     return FleetError("Nothing was removed: " + "; ".join(reasons), remedy=remedy, **facts)
 
 
 def _result(removable, kept, changes):
-    # type: (List[leftovers.Item], List[leftovers.Item], List[str]) -> Dict[str, Any]
+    # type: (list[leftovers.Item], list[leftovers.Item], list[str]) -> dict[str, t.Any]
     """Measure the items, and return the module's result. changes: the ids of those that lose their rollback."""
     # The removable items are measured first, so that a file with a hard link in a kept item frees nothing.
-    links_seen = Counter()  # type: Counter[Tuple[int, int]]
+    links_seen = Counter()  # type: Counter[tuple[int, int]]
     removed = [_measure(item, links_seen) for item in removable]
     remaining = [dict(_measure(item, links_seen), reason=item.kept) for item in kept]
     return {
@@ -261,7 +261,7 @@ def _result(removable, kept, changes):
 
 
 def _measure(item, links_seen):
-    # type: (leftovers.Item, Counter[Tuple[int, int]]) -> Dict[str, Any]
+    # type: (leftovers.Item, Counter[tuple[int, int]]) -> dict[str, t.Any]
     """Return an item's entry in the result, with the size of its files and the disk space that their removal frees.
 
     A file's blocks are freed with its last hard link. links_seen counts the links met so far, by device and inode.
@@ -285,7 +285,7 @@ def _measure(item, links_seen):
 
 
 def _withdraw_backups(state_dir, changes, directories, backups):
-    # type: (str, List[str], List[str], List[str]) -> None
+    # type: (str, list[str], list[str], list[str]) -> None
     """Save what only the backups record, and mark them as cleaned, so that no rollback starts on half of one."""
     change_record.save(state_dir)
     path = os.path.join(state_dir, RECORD)
@@ -302,7 +302,7 @@ def _withdraw_backups(state_dir, changes, directories, backups):
 
 
 def _remove_items(items):
-    # type: (List[leftovers.Item]) -> None
+    # type: (list[leftovers.Item]) -> None
     """Remove the parts of each item, and the directories that this empties. Only the staging directory stays."""
     for item in items:
         for part in item.parts:
@@ -320,7 +320,7 @@ def _remove_empty_parents(path, root):
 
 
 def _remove_emptied_backups(backups):
-    # type: (List[str]) -> None
+    # type: (list[str]) -> None
     """Remove the backup directories in which nothing was kept, and protect the others from the next attempt."""
     for backup in backups:
         entries = [path for path in leftovers.children(backup) if os.path.basename(path) != CLEANED]

@@ -10,17 +10,17 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .. import _product_names
 from .._host import lock, outstanding, run_state
 from .._host.command import run_command
 from .._host.paths import os_path
 from .._host.store import read_json
-from .._typing import Any, Dict, List  # noqa: F401
 from . import blockers, footprint, leftovers, removal
 
 
 def summarize(state_dir, accept, product=""):
-    # type: (str, List[str], str) -> Dict[str, Any]
+    # type: (str, list[str], str) -> dict[str, t.Any]
     """Return the result of node_state_info. space is None if it could not be measured."""
     state_dir = os.path.realpath(os_path(state_dir))
     staged = _staged_packages(state_dir)
@@ -45,7 +45,7 @@ def summarize(state_dir, accept, product=""):
 
 
 def _staged_packages(state_dir):
-    # type: (str) -> List[Dict[str, Any]]
+    # type: (str) -> list[dict[str, t.Any]]
     """Return name and version of each file in stage/ that has a record, FILE.json."""
     packages = []
     for path in leftovers.children(os.path.join(state_dir, "stage")):

@@ -15,7 +15,7 @@ __metaclass__ = type
 import collections
 import re
 
-from .._typing import Any, Dict, Iterable, List, Optional, Sequence, Union  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 
 Call = collections.namedtuple("Call", ["endpoint", "method", "status", "user", "parameter", "statements", "has_form"])
 """A logged request that was served, at least in part.
@@ -35,7 +35,7 @@ class Sign(object):
     """
 
     def __init__(self, statement="", parameters=None, **fields):
-        # type: (str, Optional[Dict[str, str]], Any) -> None
+        # type: (str, t.Optional[dict[str, str]], t.Any) -> None
         self._statement = statement
         self._parameters = parameters or {}
         self._fields = fields
@@ -74,14 +74,14 @@ class Across(object):
     """
 
     def __init__(self, boundary, since=(), until=(), target=()):
-        # type: (Sequence[int], Sequence[int], Sequence[int], Sequence[int]) -> None
+        # type: (t.Sequence[int], t.Sequence[int], t.Sequence[int], t.Sequence[int]) -> None
         self._boundary = tuple(boundary)
         self._since = tuple(since)
         self._until = tuple(until)
         self._first_target = tuple(target or boundary)
 
     def includes(self, source, target):
-        # type: (Sequence[int], Sequence[int]) -> bool
+        # type: (t.Sequence[int], t.Sequence[int]) -> bool
         """Return whether the source has the old behavior, and the target the new one."""
         if self._until and tuple(target) >= self._until:
             return False
@@ -93,7 +93,7 @@ class BackAcross(Across):
     """The rollbacks of those upgrades."""
 
     def includes(self, source, target):
-        # type: (Sequence[int], Sequence[int]) -> bool
+        # type: (t.Sequence[int], t.Sequence[int]) -> bool
         return super(BackAcross, self).includes(source=target, target=source)
 
 
@@ -109,16 +109,16 @@ class Row(object):
     def __init__(
         self,
         name,  # type: str
-        endpoints,  # type: Sequence[str]
+        endpoints,  # type: t.Sequence[str]
         effect,  # type: str
         remedy,  # type: str
-        changes,  # type: Sequence[Across]
-        sign=None,  # type: Union[Sign, AnyOf, None]
+        changes,  # type: t.Sequence[Across]
+        sign=None,  # type: t.Union[Sign, AnyOf, None]
         finding="clients-behavior",  # type: str
         severity="warning",  # type: str
         only_with="",  # type: str
         is_harmful=False,  # type: bool
-        spares=(),  # type: Sequence[str]
+        spares=(),  # type: t.Sequence[str]
     ):
         # type: (...) -> None
         self.name = name
@@ -134,13 +134,13 @@ class Row(object):
         self.spares = spares
 
     def applies(self, source, target):
-        # type: (Sequence[int], Sequence[int]) -> bool
+        # type: (t.Sequence[int], t.Sequence[int]) -> bool
         """Return whether a change between two versions has the effect."""
         return any(change.includes(source, target) for change in self._changes)
 
 
 def traits_of(rows, call):
-    # type: (Iterable[Row], Call) -> List[str]
+    # type: (t.Iterable[Row], Call) -> list[str]
     """Return the names of the rows whose sign a request has."""
     names = []
     for row in rows:

@@ -22,8 +22,8 @@ __metaclass__ = type
 import collections
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._evidence import not_checked
-from .._typing import Any, Callable, Dict, List  # noqa: F401
 from .usage import (
     UNKNOWN_LOGIN,
     client_listing,
@@ -57,7 +57,7 @@ MIXED = "some succeed, and others now get {0}"
 
 
 def look_again(before, read, since, has_traffic=True, clock=time, expects=lambda use: True):
-    # type: (Dict[str, Any], Callable[[], Dict[str, Any]], float, bool, Any, Any) -> Dict[str, List[Any]]
+    # type: (dict[str, t.Any], t.Callable[[], dict[str, t.Any]], float, bool, t.Any, t.Any) -> dict[str, list[t.Any]]
     """Return problems, notes, and findings for what is not checked. Waits only for the streams.
 
     read returns the usage since the start. since: a time at which the server already responded.
@@ -111,16 +111,16 @@ class _Outcome(object):
 
     def __init__(self):
         # type: () -> None
-        self._names_by_problem = collections.defaultdict(list)  # type: Dict[str, List[str]]
-        self._uses_by_state = collections.defaultdict(list)  # type: Dict[str, List[Dict[str, Any]]]
-        self._unchecked_by_cause = collections.defaultdict(list)  # type: Dict[str, List[Dict[str, Any]]]
+        self._names_by_problem = collections.defaultdict(list)  # type: dict[str, list[str]]
+        self._uses_by_state = collections.defaultdict(list)  # type: dict[str, list[dict[str, t.Any]]]
+        self._unchecked_by_cause = collections.defaultdict(list)  # type: dict[str, list[dict[str, t.Any]]]
 
     def add_problem(self, problem, client):
         # type: (str, str) -> None
         self._names_by_problem[problem].append(client)
 
     def add_refusal(self, use, refusal, is_attributable):
-        # type: (Dict[str, Any], Dict[str, Any], bool) -> None
+        # type: (dict[str, t.Any], dict[str, t.Any], bool) -> None
         """Add the problem for an earlier use that gets a new refusal, or may be the one that does."""
         problem = "Requests to {0} succeeded before, and now get {1}".format(use["endpoint"], refusal["refusal"])
         if refusal.get("is_partial"):
@@ -131,7 +131,7 @@ class _Outcome(object):
             self.add_problem(problem + ". The server does not show whose; not served since", client_name(use))
 
     def add_state(self, use, successes):
-        # type: (Dict[str, Any], List[Dict[str, Any]]) -> None
+        # type: (dict[str, t.Any], list[dict[str, t.Any]]) -> None
         """Note whether an earlier use without a problem is served again."""
         if not successes:
             self._uses_by_state["Not seen yet"].append(_with_resource(use))
@@ -140,23 +140,23 @@ class _Outcome(object):
             self._uses_by_state["Served again"].append(dict(success, endpoint=use["endpoint"]))
 
     def add_unchecked(self, use, cause):
-        # type: (Dict[str, Any], str) -> None
+        # type: (dict[str, t.Any], str) -> None
         """List a use as not checked, if there is a cause."""
         if cause:
             self._unchecked_by_cause[cause].append(_with_resource(use))
 
     def problems(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         groups = sorted(self._names_by_problem.items())
         return ["{0}: {1}".format(problem, listing(names)) for problem, names in groups]
 
     def notes(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         groups = sorted(self._uses_by_state.items())
         return ["{0}: {1}".format(state, client_listing(uses)) for state, uses in groups]
 
     def findings(self):
-        # type: () -> List[Dict[str, str]]
+        # type: () -> list[dict[str, str]]
         findings = []
         for cause, uses in sorted(self._unchecked_by_cause.items()):
             question = "whether the requests of {0} are served after the change".format(counted_listing(uses))
@@ -165,7 +165,7 @@ class _Outcome(object):
 
 
 def _with_resource(use):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return a use whose endpoint names its database, because the same client may be served in another."""
     if not use["resource"]:
         return use
@@ -174,7 +174,7 @@ def _with_resource(use):
 
 
 def _gap_findings(before, after):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[Dict[str, str]]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> list[dict[str, str]]
     """Return a finding if either usage may lack clients."""
     gaps = sorted(set(before["gaps"] + after["gaps"]))
     if gaps:
@@ -187,7 +187,7 @@ def _gap_findings(before, after):
 
 
 def _why_unchecked(successes, refusals, earlier):
-    # type: (List[Dict[str, Any]], List[Dict[str, Any]], List[Dict[str, Any]]) -> str
+    # type: (list[dict[str, t.Any]], list[dict[str, t.Any]], list[dict[str, t.Any]]) -> str
     """Return why a client's successes after the change do not show that it is served as before, or ""."""
     if not successes:
         return SILENT
@@ -206,7 +206,7 @@ def _why_unchecked(successes, refusals, earlier):
 
 
 def _is_one_off(use, now):
-    # type: (Dict[str, Any], float) -> bool
+    # type: (dict[str, t.Any], float) -> bool
     """Return whether a use was a single visit that had ended."""
     if use.get("counts_connections"):
         return False
@@ -222,7 +222,7 @@ def _is_one_off(use, now):
 
 
 def _silence_problem(stream, silence, refusals):
-    # type: (Dict[str, Any], float, List[Dict[str, Any]]) -> str
+    # type: (dict[str, t.Any], float, list[dict[str, t.Any]]) -> str
     """Describe a stream without successes. refusals: the new, nameless ones on its endpoint."""
     if not refusals:
         return "Steady writes to {0} have stopped (none in {1})".format(stream["endpoint"], span(silence))
@@ -233,18 +233,18 @@ def _silence_problem(stream, silence, refusals):
 
 
 def is_nameless_refusal(use):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     return not (is_served(use) or use["address"] or use["program"])
 
 
 def _is_attributable(refusal, earlier):
-    # type: (Dict[str, Any], List[Dict[str, Any]]) -> bool
+    # type: (dict[str, t.Any], list[dict[str, t.Any]]) -> bool
     """Return whether a refusal fits only one earlier client. One without a user fits all users at its address."""
     return len({client_name(use) for use in matching(refusal, earlier)}) == 1 or bool(refusal["user"])
 
 
 def refused_name(earlier, refusal):
-    # type: (Dict[str, Any], Dict[str, Any]) -> str
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> str
     """Return the fullest name of a client that was served earlier, and is refused now."""
     if earlier["program"] and not refusal["address"]:
         return client_name(earlier)
@@ -253,7 +253,7 @@ def refused_name(earlier, refusal):
 
 
 def is_stream(use, now):
-    # type: (Dict[str, Any], float) -> bool
+    # type: (dict[str, t.Any], float) -> bool
     """Return whether a use wrote frequently, and was still doing so."""
     if not use["writes"] or not use["pause"]:
         return False
@@ -263,7 +263,7 @@ def is_stream(use, now):
 
 
 def _silent(streams, usage):
-    # type: (List[Dict[str, Any]], Dict[str, Any]) -> List[Dict[str, Any]]
+    # type: (list[dict[str, t.Any]], dict[str, t.Any]) -> list[dict[str, t.Any]]
     """Return the streams of which a usage shows no request."""
     # Silence means nothing in a usage with gaps, unless its counters cover every write.
     if usage["gaps"] and not usage.get("counts_writes"):
@@ -274,7 +274,7 @@ def _silent(streams, usage):
 
 
 def _has_few_server_errors(stream, usage):
-    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> bool
     """Return whether a stream has only had errors that a starting server may also give."""
     current = matching(stream, usage["uses"])
     if not current or not all(use["refusal"].startswith("HTTP 5") for use in current):
@@ -283,13 +283,13 @@ def _has_few_server_errors(stream, usage):
 
 
 def matching(use, others):
-    # type: (Dict[str, Any], List[Dict[str, Any]]) -> List[Dict[str, Any]]
+    # type: (dict[str, t.Any], list[dict[str, t.Any]]) -> list[dict[str, t.Any]]
     """Return the other uses that can be of the same client."""
     return [other for other in others if _matches(use, other)]
 
 
 def _matches(use, other):
-    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> bool
     """Return whether two uses can be of one client. A counter knows fewer names, and may join endpoints."""
     for name in ("address", "user", "login", "resource"):
         known_values = {use[name], other[name]} - {"", UNKNOWN_LOGIN}
@@ -301,7 +301,7 @@ def _matches(use, other):
 
 
 def is_new(refused, earlier):
-    # type: (Dict[str, Any], List[Dict[str, Any]]) -> bool
+    # type: (dict[str, t.Any], list[dict[str, t.Any]]) -> bool
     """Return whether a refusal is new: the client got it neither until the change, nor regularly among successes."""
     history = matching(refused, earlier)
     success_times = [use["last"] or 0 for use in history if not use["refusal"]]
@@ -319,7 +319,7 @@ def is_new(refused, earlier):
 
 
 def _has_successes(refused, uses):
-    # type: (Dict[str, Any], List[Dict[str, Any]]) -> bool
+    # type: (dict[str, t.Any], list[dict[str, t.Any]]) -> bool
     """Return whether requests that may be the refused client's have also succeeded since."""
     successes = [use for use in matching(refused, uses) if not use["refusal"]]
     if refused["first"] is None:  # a counter has no times

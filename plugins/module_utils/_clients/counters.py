@@ -10,11 +10,11 @@ __metaclass__ = type
 
 import time
 
-from .._typing import Any, Callable, Dict, List  # noqa: F401
+from .. import _annotations as t
 from .comparison import MAX_PAUSE, POLL
 from .usage import identity, is_counter, timing
 
-Uses = List[Dict[str, Any]]
+Uses = t.List[t.Dict[str, t.Any]]
 
 MAX_PERIOD = 300
 """The longest period for which counters are watched. With a longer one, they count from the server's start."""
@@ -23,7 +23,7 @@ BURST = 3
 
 
 def within(uses, read, period, clock=time):
-    # type: (Uses, Callable[[], Uses], float, Any) -> Uses
+    # type: (Uses, t.Callable[[], Uses], float, t.Any) -> Uses
     """Return the uses without the counters of successes that stand still for a period. read returns the counters."""
     counted = [use for use in uses if is_counter(use) and not use["refusal"]]
     watched = _watch(uses, counted, read, period, clock)
@@ -31,7 +31,7 @@ def within(uses, read, period, clock=time):
 
 
 def with_streams(uses, read, earlier, clock=time):
-    # type: (Uses, Callable[[], Uses], Uses, Any) -> Uses
+    # type: (Uses, t.Callable[[], Uses], Uses, t.Any) -> Uses
     """Return the uses with the pauses of the writers that have been active since an earlier reading.
 
     An average would not do: a hundred agents that write once a minute look like a steady stream.
@@ -43,14 +43,14 @@ def with_streams(uses, read, earlier, clock=time):
 
 
 def _watch(uses, chosen, read, patience, clock):
-    # type: (Uses, Uses, Callable[[], Uses], float, Any) -> Uses
+    # type: (Uses, Uses, t.Callable[[], Uses], float, t.Any) -> Uses
     """Return the uses, with times for the chosen counters that rise. patience: the seconds to wait for a first rise."""
     volumes = {identity(use): use["volume"] for use in chosen}
-    rise_times = {key: [] for key in volumes}  # type: Dict[Any, List[float]]
+    rise_times = {key: [] for key in volumes}  # type: dict[t.Any, list[float]]
     begun = clock.time()
 
     def is_undecided(times):
-        # type: (List[float]) -> bool
+        # type: (list[float]) -> bool
         """Return whether a counter may still rise for the first time, or turn out to be a stream."""
         if not times:
             return bool(clock.time() - begun < patience)

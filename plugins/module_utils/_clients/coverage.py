@@ -21,8 +21,8 @@ __metaclass__ = type
 
 import collections
 
+from .. import _annotations as t  # noqa: F401
 from .._evidence import not_checked, release_note, unknown
-from .._typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Set  # noqa: F401
 from .behavior import Row  # noqa: F401
 from .usage import client_listing, endpoints_of, listing, rounded_down, served, span
 
@@ -45,13 +45,13 @@ PERIOD_MARGIN = 0.8
 
 
 def is_routine(source, target):
-    # type: (Sequence[int], Sequence[int]) -> bool
+    # type: (t.Sequence[int], t.Sequence[int]) -> bool
     """Return whether a change stays within a major version, where only rare requests break."""
     return source[0] == target[0]
 
 
 def with_rows(change, rows, affected=None):
-    # type: (Change, Iterable[Row], Optional[Mapping[str, Sequence[str]]]) -> Change
+    # type: (Change, t.Iterable[Row], t.Optional[t.Mapping[str, t.Sequence[str]]]) -> Change
     """Return a change with what the rows of a behavior table that apply to it put at stake.
 
     affected: the server's objects that a row can harm, by its name, as far as they are known.
@@ -67,7 +67,7 @@ def with_rows(change, rows, affected=None):
 
 
 def _objects(row, affected):
-    # type: (Row, Mapping[str, Sequence[str]]) -> Optional[str]
+    # type: (Row, t.Mapping[str, t.Sequence[str]]) -> t.Optional[str]
     if not row.is_harmful:
         return ""
     if row.name not in affected:
@@ -76,7 +76,7 @@ def _objects(row, affected):
 
 
 def findings(usage, change, advice=""):
-    # type: (Dict[str, Any], Change, str) -> List[Dict[str, str]]
+    # type: (dict[str, t.Any], Change, str) -> list[dict[str, str]]
     """Return the findings on what could not be seen, and last the one on what was seen.
 
     advice: all that a client must do to keep working, if that is short enough to replace the manual.
@@ -93,7 +93,7 @@ def findings(usage, change, advice=""):
 
 
 def _incomplete(usage, change, advice):
-    # type: (Dict[str, Any], Change, str) -> Optional[Dict[str, str]]
+    # type: (dict[str, t.Any], Change, str) -> t.Optional[dict[str, str]]
     """Return the finding for a usage that may lack clients, or None for a complete one."""
     horizons = _horizons(usage, change)
     if usage["gaps"] or not usage["sources"]:
@@ -121,7 +121,7 @@ def _incomplete(usage, change, advice):
 
 
 def _needed_since(usage):
-    # type: (Dict[str, Any]) -> float
+    # type: (dict[str, t.Any]) -> float
     """Return the time from which all clients must be known: the start of the period, or the end of a later upgrade."""
     period_start = usage.get("since", 0)
     upgrade_end = usage.get("before_upgrade", {}).get("time", 0)
@@ -129,7 +129,7 @@ def _needed_since(usage):
 
 
 def _horizons(usage, change):
-    # type: (Dict[str, Any], Change) -> List[Dict[str, Any]]
+    # type: (dict[str, t.Any], Change) -> list[dict[str, t.Any]]
     """Return the horizons that can hide clients from this change."""
     relevant = []
     for horizon in usage.get("horizons", ()):
@@ -142,7 +142,7 @@ def _horizons(usage, change):
 
 
 def _horizon_remedy(usage, horizons, complete_seconds):
-    # type: (Dict[str, Any], List[Dict[str, Any]], float) -> str
+    # type: (dict[str, t.Any], list[dict[str, t.Any]], float) -> str
     """Return how to move the horizons out of the period: by reading for longer, or by a shorter period."""
     period = max(1, rounded_down(PERIOD_MARGIN * complete_seconds))
     shorten = "if every client connects at least once in {0}, set fleet_clients_period={1}".format(span(period), period)
@@ -157,7 +157,7 @@ def _horizon_remedy(usage, horizons, complete_seconds):
 
 
 def _short_period(usage, change):
-    # type: (Dict[str, Any], Change) -> List[Dict[str, str]]
+    # type: (dict[str, t.Any], Change) -> list[dict[str, str]]
     """Return a note if the operator's period leaves out even daily jobs."""
     since = usage.get("since")
     if not change.breaks or since is None:
@@ -172,9 +172,9 @@ def _short_period(usage, change):
 
 
 def _unseen(usage, change, is_complete):
-    # type: (Dict[str, Any], Change, bool) -> List[Dict[str, str]]
+    # type: (dict[str, t.Any], Change, bool) -> list[dict[str, str]]
     """Return a finding for each difference that no log shows, unless no client uses its endpoints."""
-    used_endpoints = set()  # type: Set[str]
+    used_endpoints = set()  # type: set[str]
     for use in served(usage):
         used_endpoints.update(endpoints_of(use))
     notes = []
@@ -195,13 +195,13 @@ def _unseen(usage, change, is_complete):
 
 
 def _note(question, cause, remedy=""):
-    # type: (str, str, str) -> Dict[str, str]
+    # type: (str, str, str) -> dict[str, str]
     """Return a line for "Not checked"."""
     return dict(not_checked(question, cause), id="clients-unknown", remedy=remedy)
 
 
 def _seen(usage):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     """Return the finding that lists the clients that are served."""
     clients = client_listing(served(usage))
     message = "Clients in {0}: {1}".format(" and ".join(usage["sources"]), clients or "none")

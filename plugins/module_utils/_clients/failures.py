@@ -14,8 +14,8 @@ __metaclass__ = type
 
 import collections
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from .._typing import Any, Dict, Optional  # noqa: F401
 from .comparison import MAX_PAUSE, RECONNECT
 
 WINDOWS = 5
@@ -30,7 +30,7 @@ unread: the possible writes whose points the server has not even read.
 
 
 def between(first, last):
-    # type: (Totals, Totals) -> Dict[str, int]
+    # type: (Totals, Totals) -> dict[str, int]
     """Return how many writes can have failed between two readings, and how many of them were not read.
 
     An error alone can mislead: InfluxDB 1.8 answers an unknown precision with HTTP 400, and then stores the points.
@@ -50,7 +50,7 @@ def fit_a_steady_writer(totals, uptime):
 
 
 def are_steady(reader, usual, clock, earlier=None):
-    # type: (Any, Dict[str, int], Any, Optional[Dict[str, Any]]) -> bool
+    # type: (t.Any, dict[str, int], t.Any, t.Optional[dict[str, t.Any]]) -> bool
     """Return whether writes keep failing. usual: between() for a window before the change, or {}.
 
     earlier: the time and the totals of a reading of the same process. Without failures since, that begins the window.
@@ -72,6 +72,6 @@ def are_steady(reader, usual, clock, earlier=None):
 
 
 def _are_usual(first, last, usual):
-    # type: (Totals, Totals, Dict[str, int]) -> bool
+    # type: (Totals, Totals, dict[str, int]) -> bool
     # The same client can fall into a window once or twice.
     return all(count <= 2 * usual.get(kind, 0) for kind, count in between(first, last).items())

@@ -31,10 +31,10 @@ import zlib
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs
 from .._host.command import PATH
 from .._runtime.current import runtime
-from .._typing import Any, Dict, Iterable, Iterator, List, Optional  # noqa: F401
 from .usage import new_horizon, span
 
 MAX_BYTES = 64 << 20
@@ -60,7 +60,7 @@ class Budget(object):
     """The time and the bytes that reading may take. The time includes that of the consumer."""
 
     def __init__(self, seconds=None):
-        # type: (Optional[float]) -> None
+        # type: (t.Optional[float]) -> None
         self.seconds = seconds or MAX_SECONDS
         self.bytes = int(MAX_BYTES * self.seconds / MAX_SECONDS)
         self._deadline = time.time() + self.seconds
@@ -80,11 +80,11 @@ class Tail(object):
     """
 
     def __init__(self, name, files, budget):
-        # type: (str, Iterable[Any], Budget) -> None
+        # type: (str, t.Iterable[t.Any], Budget) -> None
         self.name = name
-        self.newest = None  # type: Optional[float]
-        self.oldest = None  # type: Optional[float]
-        self.lines = self._lines(files)  # type: Any
+        self.newest = None  # type: t.Optional[float]
+        self.oldest = None  # type: t.Optional[float]
+        self.lines = self._lines(files)  # type: t.Any
         self._budget = budget
         self._is_cut = False  # the budget has ended the reading
         self._hole = ""  # why requests are missing before oldest
@@ -109,7 +109,7 @@ class Tail(object):
             self.oldest = when
 
     def horizon(self, needed):
-        # type: (float) -> Optional[Dict[str, Any]]
+        # type: (float) -> t.Optional[dict[str, t.Any]]
         """Return why the lines that were read are not complete back to a time, or None if they are."""
         if self.oldest is None or self.oldest <= needed:
             return None
@@ -121,7 +121,7 @@ class Tail(object):
         return new_horizon(self.oldest, "{0} has no earlier request".format(self.name))
 
     def _lines(self, files):
-        # type: (Iterable[Any]) -> Iterator[str]
+        # type: (t.Iterable[t.Any]) -> t.Iterator[str]
         """Yield the lines of all files as text, until the budget is spent."""
         for lines in files:
             with contextlib.closing(lines):
@@ -141,7 +141,7 @@ class Tail(object):
 
 
 def of_file(path, opened=None, seconds=None):
-    # type: (str, Optional[str], Optional[float]) -> Tail
+    # type: (str, t.Optional[str], t.Optional[float]) -> Tail
     """Return the tail of a file and its rotated predecessors.
 
     opened: the server's descriptor in /proc, which survives a deletion.
@@ -151,7 +151,7 @@ def of_file(path, opened=None, seconds=None):
 
 
 def of_process(pid, since, path="", with_times=False, seconds=None):
-    # type: (int, float, str, bool, Optional[float]) -> Optional[Tail]
+    # type: (int, float, str, bool, t.Optional[float]) -> t.Optional[Tail]
     """Return the tail of the file at path, or else of wherever the standard error goes.
 
     Returns None if that is neither a file, a container's log nor the journal.
@@ -183,7 +183,7 @@ def of_process(pid, since, path="", with_times=False, seconds=None):
 
 
 def _of_configured_file(pid, path, descriptors, seconds):
-    # type: (int, str, Dict[str, str], Optional[float]) -> Tail
+    # type: (int, str, dict[str, str], t.Optional[float]) -> Tail
     """Return the tail of a file that a server's settings name, with the file that the server still has open for it."""
     working_directory = procfs.try_inspect(pid, "cwd", os.readlink) or "/"
     server_path = os.path.join(working_directory, path)
@@ -203,7 +203,7 @@ def _shortened(line):
 
 
 def _generations(path, opened):
-    # type: (str, Optional[str]) -> List[str]
+    # type: (str, t.Optional[str]) -> list[str]
     """Return the distinct regular files of a log, newest first."""
     rotated = _rotated(path)
     candidates = rotated + [path]
@@ -223,7 +223,7 @@ def _generations(path, opened):
 
 
 def _rotated(path):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the paths beside a log that are named like its predecessors."""
     directory, name = os.path.split(path)
     try:
@@ -234,7 +234,7 @@ def _rotated(path):
 
 
 def _file_lines(path, budget):
-    # type: (str, Budget) -> Iterator[bytes]
+    # type: (str, Budget) -> t.Iterator[bytes]
     """Yield the lines of a file, last first. The Tail notices what a damaged file lacks."""
     try:
         with os.fdopen(os.open(path, os.O_RDONLY | os.O_NONBLOCK), "rb") as source:
@@ -251,7 +251,7 @@ def _file_lines(path, budget):
 
 
 def _blocks(source, budget):
-    # type: (Any, Budget) -> Iterator[bytes]
+    # type: (t.Any, Budget) -> t.Iterator[bytes]
     """Yield the blocks of a file, last first, up to one block beyond the budget."""
     size = os.fstat(source.fileno()).st_size
     lowest_offset = max(0, size - budget.bytes - BLOCK)
@@ -262,11 +262,11 @@ def _blocks(source, budget):
 
 
 def _unpacked_blocks(source, budget):
-    # type: (Any, Budget) -> Iterator[bytes]
+    # type: (t.Any, Budget) -> t.Iterator[bytes]
     """Yield the blocks of a compressed file, last first, or none if the budget is spent before its end."""
     # It can only be read from its start, so the last blocks wait in memory, compressed again.
     unpacked = gzip.GzipFile(fileobj=source, mode="rb")
-    waiting = collections.deque(maxlen=budget.bytes // BLOCK + 2)  # type: Any
+    waiting = collections.deque(maxlen=budget.bytes // BLOCK + 2)  # type: t.Any
     while True:
         block = unpacked.read(BLOCK)
         if not block:
@@ -279,7 +279,7 @@ def _unpacked_blocks(source, budget):
 
 
 def _journal_lines(unit, since, with_times, budget):
-    # type: (str, float, bool, Budget) -> Iterator[Optional[bytes]]
+    # type: (str, float, bool, Budget) -> t.Iterator[t.Optional[bytes]]
     """Yield the lines of a unit, last first, and None where journald dropped some."""
     suppression = re.compile(br"(\S+ \S+ \S+: )?Suppressed \d+ messages from (\S*/)?" + re.escape(to_bytes(unit)))
     argv = [
@@ -303,7 +303,7 @@ def _journal_lines(unit, since, with_times, budget):
                 stdout=subprocess.PIPE,
                 stderr=nothing,
                 env={"PATH": PATH, "TZ": "UTC"},
-            )  # type: Any
+            )  # type: t.Any
     except OSError:
         return
     timer = threading.Timer(budget.seconds, process.kill)

@@ -12,9 +12,9 @@ import collections
 import contextlib
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, problem_of
 from .._host import procfs
-from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from . import counters, failures
 from .comparison import MAX_PAUSE, is_stream
 from .log_tail import Tail  # noqa: F401
@@ -45,29 +45,29 @@ class Reader(object):
     """Whether failure_totals() reaches back to the server's start."""
 
     def __init__(self, process):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         self.pid = process["pid"]
         running = procfs.process(self.pid)
         self.started = running.started if running else time.time()
-        self.read_time = None  # type: Optional[float]
+        self.read_time = None  # type: t.Optional[float]
 
     def read(self, since):
-        # type: (float) -> Dict[str, Any]
+        # type: (float) -> dict[str, t.Any]
         """Return the usage since a time, without the collection's own requests. May raise FleetError."""
         raise NotImplementedError
 
     def counters(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return the uses that the server has counted since its start."""
         return []
 
     def expects(self, use):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         """Return whether the running server may get and serve the requests of an earlier use again."""
         return True
 
     def hides_failures(self, use):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         """Return whether requests of an earlier use can fail without a refusal in the usage."""
         return False
 
@@ -77,12 +77,12 @@ class Reader(object):
         raise NotImplementedError
 
     def await_failures(self, seconds, clock):
-        # type: (float, Any) -> None
+        # type: (float, t.Any) -> None
         """Let time pass between two calls of failure_totals()."""
         clock.sleep(seconds)
 
     def since_start(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the usage of the running process. An error becomes its gap."""
         try:
             return self.read(self.first_second())
@@ -96,7 +96,7 @@ class Reader(object):
         return int(self.started + START_TOLERANCE) + 1
 
     def recent(self, period, earlier=None, for_plan=True, read_time=None):
-        # type: (float, Optional[List[Dict[str, Any]]], bool, Optional[float]) -> Dict[str, Any]
+        # type: (float, t.Optional[list[dict[str, t.Any]]], bool, t.Optional[float]) -> dict[str, t.Any]
         """Return the usage of the last period seconds. An error becomes its gap.
 
         earlier: the uses of an earlier reading, with which the steady writers among the counters are found.
@@ -119,7 +119,7 @@ class Reader(object):
         return dict(usage, since=since)
 
     def _with_streams(self, usage, earlier):
-        # type: (Dict[str, Any], List[Dict[str, Any]]) -> Dict[str, Any]
+        # type: (dict[str, t.Any], list[dict[str, t.Any]]) -> dict[str, t.Any]
         """Return a usage with the pauses of its counted writers, and with usual_failures if one of them is steady."""
         begun = time.time()
         first_totals = None
@@ -133,7 +133,7 @@ class Reader(object):
         return usage
 
     def read_log(self, open_tail, parse, is_filtered):
-        # type: (Callable[[], Optional[Tail]], Callable[[Tail], Tally], bool) -> Optional[Log]
+        # type: (t.Callable[[], t.Optional[Tail]], t.Callable[[Tail], Tally], bool) -> t.Optional[Log]
         """Return what parse finds in the server's log, or None if there is no log.
 
         The reader must just have sent a request. If the log does not show it, the log is read once more.

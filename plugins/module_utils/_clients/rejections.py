@@ -19,26 +19,26 @@ __metaclass__ = type
 
 import time
 
+from .. import _annotations as t
 from .._errors import FleetError
-from .._typing import Any, Dict, List, Optional  # noqa: F401
 from . import failures
 from .comparison import MAX_PAUSE, POLL, REPEATED, is_nameless_refusal, is_new, is_stream, matching, refused_name
 from .usage import client_name, identity, is_counter, served
 
-Use = Dict[str, Any]
+Use = t.Dict[str, t.Any]
 
 LOGIN_REFUSALS = ("HTTP 401", "HTTP 403")
 
 
 def expected_uses(before, reader):
-    # type: (Dict[str, Any], Any) -> List[Use]
+    # type: (dict[str, t.Any], t.Any) -> list[Use]
     """Return the uses from before a change that must still be served."""
     announced = before.get("announced", [])
     return [use for use in served(before) if reader.expects(use) and not _is_announced(use, announced)]
 
 
 def _is_announced(use, announced):
-    # type: (Use, List[Use]) -> bool
+    # type: (Use, list[Use]) -> bool
     for named in announced:
         # The endpoint of a trait is a row of a table, so only the client can be compared.
         endpoint = use["endpoint"] if named.get("is_trait") else named["endpoint"]
@@ -55,18 +55,18 @@ class Rejections(object):
     """
 
     def __init__(self, before, after, reader, is_whole, clock=time, earlier_failures=None):
-        # type: (Dict[str, Any], Dict[str, Any], Any, bool, Any, Optional[Dict[str, Any]]) -> None
+        # type: (dict[str, t.Any], dict[str, t.Any], t.Any, bool, t.Any, t.Optional[dict[str, t.Any]]) -> None
         self._before = before
         self._after = after
         self._reader = reader
         self._is_whole = is_whole
         self._clock = clock
         self._earlier_failures = earlier_failures
-        self._later_volumes = None  # type: Any
-        self._are_failures_steady = None  # type: Any
+        self._later_volumes = None  # type: t.Any
+        self._are_failures_steady = None  # type: t.Any
 
     def of(self, use, may_lose_login):
-        # type: (Use, bool) -> List[str]
+        # type: (Use, bool) -> list[str]
         """Describe how an earlier use is rejected. may_lose_login: the operator has accepted that."""
         current = matching(use, self._after["uses"])
         problems = []
@@ -84,7 +84,7 @@ class Rejections(object):
         return problems
 
     def _lasts(self, use, refusal, current):
-        # type: (Use, Use, List[Use]) -> bool
+        # type: (Use, Use, list[Use]) -> bool
         """Return whether a refusal is what the client now gets."""
         successes = [match for match in current if not match["refusal"]]
         is_nameless = is_nameless_refusal(refusal)
@@ -111,7 +111,7 @@ class Rejections(object):
         return bool(refusal["last"] - success["last"] > usual_pause)
 
     def _has_hidden_failures(self, use, current):
-        # type: (Use, List[Use]) -> bool
+        # type: (Use, list[Use]) -> bool
         """Return whether a steady writer's requests keep failing, although no refusal in the usage shows that."""
         if not is_stream(use, self._before["time"]) or not self._reader.hides_failures(use):
             return False

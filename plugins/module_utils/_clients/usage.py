@@ -46,8 +46,8 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from .. import _annotations as t  # noqa: F401
 from .._text import plural
-from .._typing import Any, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401
 
 IDENTITY = ("endpoint", "login", "user", "address", "program", "resource", "refusal")
 FLAGS = ("is_partial", "is_trait")
@@ -68,21 +68,21 @@ UNSAFE = re.compile(r"[^\w .,:;/@+=()$#&!*'~-]", re.UNICODE)
 
 
 def clean(text):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return a name from a log without control characters, markup or templates."""
     shortened = to_text(text, errors="replace")[:MAX_NAME]
     return str(to_native(UNSAFE.sub("?", shortened)))
 
 
 def new_use(count=0, writes=False, **names):
-    # type: (int, bool, Any) -> Dict[str, Any]
+    # type: (int, bool, t.Any) -> dict[str, t.Any]
     """Return a use without times. names: those of IDENTITY that are known."""
-    use = {name: clean(names.get(name, "")) for name in IDENTITY}  # type: Dict[str, Any]
+    use = {name: clean(names.get(name, "")) for name in IDENTITY}  # type: dict[str, t.Any]
     return dict(use, count=count, writes=writes, first=None, last=None, pause=None)
 
 
 def new_usage(uses=(), sources=(), gaps=(), horizons=()):
-    # type: (Iterable[Dict[str, Any]], Iterable[str], Iterable[str], Iterable[Dict[str, Any]]) -> Any
+    # type: (t.Iterable[dict[str, t.Any]], t.Iterable[str], t.Iterable[str], t.Iterable[dict[str, t.Any]]) -> t.Any
     return {
         "time": time.time(),
         "uses": list(uses),
@@ -93,7 +93,7 @@ def new_usage(uses=(), sources=(), gaps=(), horizons=()):
 
 
 def new_horizon(when, cause, endpoints=(), read_time=None):
-    # type: (float, str, Iterable[str], Optional[float]) -> Dict[str, Any]
+    # type: (float, str, t.Iterable[str], t.Optional[float]) -> dict[str, t.Any]
     """Return the record that no client was seen before a time.
 
     endpoints: those that it concerns, if not all.
@@ -103,36 +103,36 @@ def new_horizon(when, cause, endpoints=(), read_time=None):
 
 
 def is_served(use):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether the requests of a use did their work, or a part of it."""
     return bool(not use["refusal"] or use.get("is_partial"))
 
 
 def served(usage):
-    # type: (Dict[str, Any]) -> List[Dict[str, Any]]
+    # type: (dict[str, t.Any]) -> list[dict[str, t.Any]]
     """Return the uses that work today, without traits."""
     return [use for use in usage["uses"] if is_served(use) and not use.get("is_trait")]
 
 
 def identity(use):
-    # type: (Dict[str, Any]) -> Tuple[str, ...]
+    # type: (dict[str, t.Any]) -> tuple[str, ...]
     """Return the values that tell a use from all others, in the order of IDENTITY."""
     return tuple(use.get(name, "") for name in IDENTITY)
 
 
 def is_counter(use):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     return "volume" in use
 
 
 def endpoints_of(use):
-    # type: (Dict[str, Any]) -> Set[str]
+    # type: (dict[str, t.Any]) -> set[str]
     """Return the endpoints that a use stands for."""
     return set(use.get("covers") or [use["endpoint"]])
 
 
 def is_same_program(use, other):
-    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> bool
     """Return whether two uses can be of one program, in any of its versions."""
     are_both_logged = use["address"] and other["address"]
     if are_both_logged:
@@ -147,7 +147,7 @@ def is_same_program(use, other):
 
 
 def timing(seconds, least=4):
-    # type: (Iterable[float], int) -> Dict[str, Optional[float]]
+    # type: (t.Iterable[float], int) -> dict[str, t.Optional[float]]
     """Return first, last and pause for the times at which a use was seen. least: how many a pause needs."""
     times = sorted(seconds)
     pause = None
@@ -162,17 +162,17 @@ class Tally(object):
 
     def __init__(self):
         # type: () -> None
-        self._uses = {}  # type: Dict[Tuple[str, ...], Dict[str, Any]]
-        self._seconds = {}  # type: Dict[Tuple[str, ...], Set[int]]
-        self.gaps = []  # type: List[str]
+        self._uses = {}  # type: dict[tuple[str, ...], dict[str, t.Any]]
+        self._seconds = {}  # type: dict[tuple[str, ...], set[int]]
+        self.gaps = []  # type: list[str]
 
     def add(self, when, writes=False, **names):
-        # type: (float, bool, Any) -> None
+        # type: (float, bool, t.Any) -> None
         """Count a request. names: those of IDENTITY and FLAGS."""
         self.count(self.key_of(writes, **names), [int(when)])
 
     def key_of(self, writes=False, **names):
-        # type: (bool, Any) -> Tuple[str, ...]
+        # type: (bool, t.Any) -> tuple[str, ...]
         """Create a use unless it exists, and return its key. count() must then be called for it at least once."""
         for level, dropped in enumerate(DROPPED_NAMES, 1):
             if len(self._uses) >= level * MAX_USES and identity(names) not in self._uses:
@@ -191,7 +191,7 @@ class Tally(object):
         return key
 
     def count(self, key, seconds, requests=1):
-        # type: (Tuple[str, ...], Iterable[int], int) -> None
+        # type: (tuple[str, ...], t.Iterable[int], int) -> None
         """Add some requests to a use, with the seconds in which they were sent."""
         self._uses[key]["count"] += requests
         self._seconds[key].update(seconds)
@@ -200,7 +200,7 @@ class Tally(object):
             self._seconds[key] = set(times[:1] + times[-RECENT:])
 
     def absorb(self, other, **names):
-        # type: (Tally, Any) -> None
+        # type: (Tally, t.Any) -> None
         """Count the requests of another tally, with some names replaced."""
         if not self.gaps:
             self.gaps = other.gaps
@@ -209,7 +209,7 @@ class Tally(object):
             self.count(self.key_of(**renamed), other._seconds[other_key], use["count"])
 
     def uses(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return the uses with their times, sorted by identity."""
         timed = [dict(use, **timing(self._seconds[key])) for key, use in self._uses.items()]
         return sorted(timed, key=identity)
@@ -234,7 +234,7 @@ def rounded_down(seconds):
 
 
 def client_name(use):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return a text such as "Telegraf/1.30 at 10.0.0.7 as metrics"."""
     if not (use["program"] or use["address"] or use["user"]):
         return "an unidentified client"
@@ -247,10 +247,10 @@ def client_name(use):
 
 
 def listing(texts, limit=10):
-    # type: (Iterable[str], int) -> str
+    # type: (t.Iterable[str], int) -> str
     """Return some distinct texts in alphabetical order, and the number of the others."""
     # Texts with the same first word take turns with the others, so that a hundred agents do not hide one script.
-    turns = collections.defaultdict(int)  # type: Dict[str, int]
+    turns = collections.defaultdict(int)  # type: dict[str, int]
     by_turn = []
     for text in sorted(set(texts)):
         first_word = text.partition(" ")[0]
@@ -264,13 +264,13 @@ def listing(texts, limit=10):
 
 
 def client_listing(uses):
-    # type: (Iterable[Dict[str, Any]]) -> str
+    # type: (t.Iterable[dict[str, t.Any]]) -> str
     """Return a text such as "Grafana/10 (/query), curl/8 (/query, /write)", which has each client once."""
     return listing(_with_endpoints(name, own_uses) for name, own_uses in _by_client(uses).items())
 
 
 def counted_listing(uses):
-    # type: (Iterable[Dict[str, Any]]) -> str
+    # type: (t.Iterable[dict[str, t.Any]]) -> str
     """Return a client_listing() in which one client stands for all with its program and endpoints."""
     uses_by_client = _by_client(uses)
     names_by_kind = collections.defaultdict(list)
@@ -287,7 +287,7 @@ def counted_listing(uses):
 
 
 def _by_client(uses):
-    # type: (Iterable[Dict[str, Any]]) -> Dict[str, List[Dict[str, Any]]]
+    # type: (t.Iterable[dict[str, t.Any]]) -> dict[str, list[dict[str, t.Any]]]
     uses_by_client = collections.defaultdict(list)
     for use in uses:
         uses_by_client[client_name(use)].append(use)
@@ -295,6 +295,6 @@ def _by_client(uses):
 
 
 def _with_endpoints(clients, uses):
-    # type: (str, Iterable[Dict[str, Any]]) -> str
+    # type: (str, t.Iterable[dict[str, t.Any]]) -> str
     endpoints = [use["endpoint"] for use in uses]
     return "{0} ({1})".format(clients, listing(endpoints, limit=3))

@@ -17,8 +17,8 @@ __metaclass__ = type
 
 import collections
 
+from .. import _annotations as t  # noqa: F401
 from .._evidence import finding
-from .._typing import Any, Callable, Dict, Iterable, List, Optional  # noqa: F401
 from . import coverage
 from .usage import client_name, is_served, listing, span
 
@@ -30,7 +30,7 @@ class Break(object):
     """
 
     def __init__(self, id_, severity, effect, settings, objects=()):
-        # type: (str, str, str, str, Iterable[str]) -> None
+        # type: (str, str, str, str, t.Iterable[str]) -> None
         self.id = id_
         self.severity = severity
         self.effect = effect
@@ -50,12 +50,12 @@ CLEARING = (
 
 
 def findings(usage, judge, change, advice=""):
-    # type: (Dict[str, Any], Callable[[Dict[str, Any]], Optional[Break]], coverage.Change, str) -> List[Dict[str, str]]
+    # type: (dict[str, t.Any], t.Callable[[dict[str, t.Any]], t.Optional[Break]], coverage.Change, str) -> list[dict[str, str]]
     """Return a finding for each way in which clients break, blockers first, and then those of coverage.py.
 
     judge returns None for a use that keeps working. advice: see coverage.findings().
     """
-    groups = collections.defaultdict(list)  # type: Dict[GroupKey, List[Affected]]
+    groups = collections.defaultdict(list)  # type: dict[GroupKey, list[Affected]]
     for use in usage["uses"]:
         if not is_served(use):
             continue
@@ -68,7 +68,7 @@ def findings(usage, judge, change, advice=""):
 
 
 def _seen(use, now):
-    # type: (Dict[str, Any], float) -> str
+    # type: (dict[str, t.Any], float) -> str
     """Return the client's name, and when it was last seen."""
     if use["last"] is None:
         return "{0} (counted since the server's start)".format(client_name(use))
@@ -76,7 +76,7 @@ def _seen(use, now):
 
 
 def _breaking(affected, now):
-    # type: (List[Affected], float) -> Dict[str, str]
+    # type: (list[Affected], float) -> dict[str, str]
     """Return the finding for the uses that break in the same way."""
     broken = affected[0].broken
     uses = [entry.use for entry in affected]
@@ -93,13 +93,13 @@ def _breaking(affected, now):
 
 
 def subject_of(use):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Identify a client and what it uses."""
     return "|".join(use[key] or "" for key in ("program", "address", "user", "endpoint", "login"))
 
 
 def _new_settings(affected):
-    # type: (List[Affected]) -> str
+    # type: (list[Affected]) -> str
     """Return what the clients need instead. They are named if their needs differ."""
     clients_by_settings = collections.defaultdict(list)
     for use, broken in affected:

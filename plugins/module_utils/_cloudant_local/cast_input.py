@@ -11,11 +11,11 @@ __metaclass__ = type
 import collections
 import re
 
+from .. import _annotations as t
 from .._errors import FleetError
 from .._host import procfs
-from .._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 
-Settings = Dict[Tuple[str, str], str]
+Settings = t.Dict[t.Tuple[str, str], str]
 
 GENERATED = "open_ssl"
 """Makes CAST generate a value."""
@@ -35,7 +35,7 @@ Login = collections.namedtuple("Login", ["user", "password"])
 
 
 def database_node(settings, cookie):
-    # type: (Settings, str) -> Dict[str, Any]
+    # type: (Settings, str) -> dict[str, t.Any]
     """Return dbnode.yaml with the node's current identity. Fail if CAST 1.1.0 would reject it."""
     passwords = {user: settings.get(("admins", user), "") for user in USERS}
     without_hash = [user for user in USERS if not HASHED_PASSWORD.match(passwords[user])]
@@ -59,7 +59,7 @@ def database_node(settings, cookie):
 
 
 def _quorum(settings):
-    # type: (Settings) -> Dict[str, int]
+    # type: (Settings) -> dict[str, int]
     """Return those of q, r, w and n that are set. Fail if one is not a number."""
     quorum = {}
     invalid = []
@@ -79,7 +79,7 @@ def _quorum(settings):
 
 
 def balancer_node(text):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return lbnode.yaml from haproxy.cfg. Fail if that lacks what CAST requires."""
     login = _statistics_login(text)
     if login is None:
@@ -101,7 +101,7 @@ def _incomplete_haproxy_cfg(missing):
 
 
 def _statistics_login(text):
-    # type: (str) -> Optional[Login]
+    # type: (str) -> t.Optional[Login]
     """Return the login of the first "stats auth USER:PASSWORD", or None."""
     for words in _directives(text):
         if len(words) != 3 or words[:2] != ["stats", "auth"]:
@@ -113,10 +113,10 @@ def _statistics_login(text):
 
 
 def servers(text):
-    # type: (str) -> List[Dict[str, str]]
+    # type: (str) -> list[dict[str, str]]
     """Return name and address of the servers in the section dbfarm, or in all sections if that has none."""
     section = ""
-    servers_by_section = collections.OrderedDict()  # type: Dict[str, List[Dict[str, str]]]
+    servers_by_section = collections.OrderedDict()  # type: dict[str, list[dict[str, str]]]
     for words in _directives(text):
         keyword = words[0]
         arguments = words[1:]
@@ -127,14 +127,14 @@ def servers(text):
             servers_by_section.setdefault(section, []).append({"hostname": name, "ipaddress": _host(address)})
     if DATABASE_SECTION in servers_by_section:
         return servers_by_section[DATABASE_SECTION]
-    all_servers = []  # type: List[Dict[str, str]]
+    all_servers = []  # type: list[dict[str, str]]
     for of_section in servers_by_section.values():
         all_servers += of_section
     return all_servers
 
 
 def _directives(text):
-    # type: (str) -> List[List[str]]
+    # type: (str) -> list[list[str]]
     """Return the words of each line of haproxy.cfg that has any, without comments, escapes and quotes."""
     directives = []
     for line in text.split("\n"):
@@ -159,7 +159,7 @@ def _host(address):
 
 
 def secrets(cast_input):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """List the secrets in dbnode.yaml or lbnode.yaml, the longest first, because one may contain another."""
     [node] = cast_input.values()
     candidates = list(node["users"].values()) + [node.get("cookie"), node.get("httpd_auth")]
@@ -168,7 +168,7 @@ def secrets(cast_input):
 
 
 def masked(text, hidden):
-    # type: (str, List[str]) -> str
+    # type: (str, list[str]) -> str
     """Return a text with a mask in place of each secret."""
     for secret in hidden:
         text = text.replace(secret, procfs.MASK)

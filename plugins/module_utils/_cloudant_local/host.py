@@ -19,6 +19,7 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from .. import _annotations as t  # noqa: F401
 from .. import _limits
 from .._errors import FleetError
 from .._host import copies, execution, links, procfs
@@ -27,7 +28,6 @@ from .._host.files import ownership, remove_file, restore_owner, sync_path, writ
 from .._host.job import Log, finish, launch, wait_until
 from .._host.store import read_json, write_json
 from .._packages import installed
-from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 
 UNPACKED = 3
 """A copy of the installer and its content, in multiples of its size."""
@@ -46,7 +46,7 @@ class Host(object):
     """timeout is in seconds per command. root prefixes paths, for tests."""
 
     def __init__(self, state_dir, timeout, root="", query=run_command, sleep=time.sleep, proc="/proc"):
-        # type: (str, int, str, Callable[..., Result], Callable[[float], Any], str) -> None
+        # type: (str, int, str, t.Callable[..., Result], t.Callable[[float], t.Any], str) -> None
         self.query = query
         self.sleep = sleep
         self.log = Log(os.path.join(state_dir, "installer.log"))
@@ -63,7 +63,7 @@ class Host(object):
         return self._root + path
 
     def package(self, name):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         return installed.package(name, self.query, self._root)
 
     def hostname(self):
@@ -72,7 +72,7 @@ class Host(object):
         return self.query(["hostname", "-f"]).out.strip()
 
     def processes(self, user):
-        # type: (str) -> List[int]
+        # type: (str) -> list[int]
         """List a user's processes by real or effective id, without zombies. An unknown user has none."""
         try:
             uid = pwd.getpwnam(user).pw_uid
@@ -83,7 +83,7 @@ class Host(object):
     # Changing
 
     def execute(self, argv):
-        # type: (List[str]) -> Result
+        # type: (list[str]) -> Result
         """Run and log a command in its own session, so that it survives a lost SSH connection."""
         os.close(os.open(self.log.path, os.O_WRONLY | os.O_CREAT, 0o600))  # creates the log as a private file
         log_start = self.log.position()
@@ -109,12 +109,12 @@ class Host(object):
             raise _still_running(" ".join(record["command"]), self._timeout)
 
     def keep(self, paths, dest):
-        # type: (List[str], str) -> None
+        # type: (list[str], str) -> None
         """Back up the regular files below the paths into a directory."""
         copies.keep(paths, dest)
 
     def write(self, path, content, owner=None):
-        # type: (str, Any, Optional[Owner]) -> None
+        # type: (str, t.Any, t.Optional[Owner]) -> None
         """Replace a file in one step. Without an owner, only root can read it."""
         path = links.resolve(path)
         self._make_directory(os.path.dirname(path))
@@ -149,7 +149,7 @@ class Host(object):
                 raise
 
     def end(self, user):
-        # type: (str) -> List[int]
+        # type: (str) -> list[int]
         """Send SIGTERM to a user's processes, then SIGKILL after SIGNAL_TIMEOUT. Return the survivors."""
         for number in (signal.SIGTERM, signal.SIGKILL):
             for pid in self.processes(user):

@@ -24,6 +24,7 @@ import pwd
 import re
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import copies, execution
 from .._host.files import digest_of
@@ -31,7 +32,6 @@ from .._host.job import Lock
 from .._host.lock import private_dir
 from .._host.run_state import installation
 from .._host.store import read_json
-from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .cast_input import masked, secrets
 from .host import (
     Host,  # noqa: F401
@@ -49,9 +49,9 @@ ARGUMENTS = {
     "cast_path": {"type": "path", "default": "/opt/cloudant/bin/cast"},
     "user": {"type": "str", "default": "cloudant"},
     "timeout": {"type": "int", "default": 1800},
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 
-KINDS = {"db": DatabaseNode, "lb": BalancerNode}  # type: Dict[str, Any]
+KINDS = {"db": DatabaseNode, "lb": BalancerNode}  # type: dict[str, t.Any]
 EXTRACTED = "/root/cloudant"
 """Where IBM's installer unpacks itself."""
 UNINSTALLER = EXTRACTED + "/uninstall/uninstall.bin"
@@ -77,20 +77,20 @@ class Installation(object):
     """
 
     def __init__(self, options, host, now=time.time):
-        # type: (Dict[str, Any], Host, Callable[[], float]) -> None
+        # type: (dict[str, t.Any], Host, t.Callable[[], float]) -> None
         self._options = options
         self._host = host
         self._now = now
         self._backup = os.path.join(options["state_dir"], "backup", options["id"], "cloudant")
         self._journal_path = os.path.join(options["state_dir"], "installer.json")
         self._node = KINDS[options["kind"]](options, host, self._backup)
-        self._journal = {}  # type: Dict[str, Any]
-        self._steps_of_this_call = []  # type: List[str]
-        self._notes = []  # type: List[str]
-        self._secrets = []  # type: List[str]
+        self._journal = {}  # type: dict[str, t.Any]
+        self._steps_of_this_call = []  # type: list[str]
+        self._notes = []  # type: list[str]
+        self._secrets = []  # type: list[str]
 
     def ensure(self, check_mode=False):
-        # type: (bool) -> Dict[str, Any]
+        # type: (bool) -> dict[str, t.Any]
         """Start or resume the upgrade under the installer's lock, and return the module's result."""
         if check_mode:
             return self._with_explained_errors(self._plan)
@@ -112,7 +112,7 @@ class Installation(object):
             lock.release()
 
     def _plan(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the result for check mode, with the steps that are left."""
         if self._load_progress():
             self._check_preconditions()
@@ -123,7 +123,7 @@ class Installation(object):
         return self._result()
 
     def _run(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         self._host.wait_for_former()
         if self._load_progress():
             self._check_preconditions()
@@ -162,7 +162,7 @@ class Installation(object):
         return True
 
     def _read_journal(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the journal of an unfinished installation, or a new one. Fail if the unfinished one has another id."""
         own_id = self._options["id"]
         latest = installation(self._options["state_dir"])
@@ -191,7 +191,7 @@ class Installation(object):
             )
 
     def _extracted_version(self):
-        # type: () -> Optional[str]
+        # type: () -> t.Optional[str]
         """Return the version in version.txt, which holds "1.1.0" or "cloudant-1.1.0-984", or None."""
         path = self._host.path(VERSION_FILE)
         if not os.path.isfile(path):
@@ -256,7 +256,7 @@ class Installation(object):
                 "replace the symbolic links with files",
                 reason="config",
             )
-        links = []  # type: List[List[str]]
+        links = []  # type: list[list[str]]
         for directory in directories:
             links += _links(directory)
         self._journal["links"] = links
@@ -268,7 +268,7 @@ class Installation(object):
     # The steps in the journal
 
     def _run_step(self, step, action):
-        # type: (str, Callable[[bool], None]) -> None
+        # type: (str, t.Callable[[bool], None]) -> None
         """Run a step unless it has ended. action receives whether this is a retry."""
         if self._has_ended(step):
             return
@@ -392,7 +392,7 @@ class Installation(object):
     # Results
 
     def _result(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         return {
             "changed": bool(self._steps_of_this_call),
             "version": self._options["version"],
@@ -404,7 +404,7 @@ class Installation(object):
         }
 
     def _with_explained_errors(self, action):
-        # type: (Callable[[], Dict[str, Any]]) -> Dict[str, Any]
+        # type: (t.Callable[[], dict[str, t.Any]]) -> dict[str, t.Any]
         try:
             return action()
         except (FleetError, EnvironmentError) as error:
@@ -417,7 +417,7 @@ class Installation(object):
         message = masked(str(error), self._secrets)
         if has_begun:
             message += " Running it again resumes; the configuration is kept in {0}".format(self._backup)
-        facts = {"stopped": has_begun and not self._has_ended(INSTALL)}  # type: Dict[str, Any]
+        facts = {"stopped": has_begun and not self._has_ended(INSTALL)}  # type: dict[str, t.Any]
         if isinstance(error, FleetError):
             facts["reason"] = "copies"  # for the errors about the backup, which have no reason of their own
             facts.update(error.facts)
@@ -430,10 +430,10 @@ class Installation(object):
 
 
 def _is_current(backup, directories):
-    # type: (str, List[str]) -> bool
+    # type: (str, list[str]) -> bool
     """Return whether a backup has exactly the regular files that the directories have now, and at least one."""
     entries = copies.read(backup).get("files", [])
-    paths = []  # type: List[str]
+    paths = []  # type: list[str]
     for directory in directories:
         paths += copies.regular_files(directory)
     if not entries:
@@ -444,16 +444,16 @@ def _is_current(backup, directories):
 
 
 def _links(directory):
-    # type: (str) -> List[List[str]]
+    # type: (str) -> list[list[str]]
     """List path and target of the symbolic links in a directory, which the backup omits."""
-    paths = []  # type: List[str]
+    paths = []  # type: list[str]
     for parent, subdirectories, files in os.walk(directory):
         paths += [os.path.join(parent, name) for name in subdirectories + files]
     return [[path, os.readlink(path)] for path in sorted(paths) if os.path.islink(path)]
 
 
 def _version_numbers(version):
-    # type: (str) -> List[int]
+    # type: (str) -> list[int]
     return [int(number) for number in re.findall(r"\d+", version)]
 
 

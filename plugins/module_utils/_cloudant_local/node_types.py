@@ -20,13 +20,13 @@ __metaclass__ = type
 import glob
 import os
 
+from .. import _annotations as t
 from .._couchdb.config import config
 from .._couchdb.node.flag import CastFlag
 from .._errors import FleetError
 from .._haproxy.validation import script_environment
 from .._host import copies
 from .._host.error_output import failure_text
-from .._typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401
 from .cast_input import balancer_node, database_node
 from .host import (
     Host,  # noqa: F401
@@ -35,7 +35,7 @@ from .host import (
     read,
 )
 
-Links = List[List[str]]
+Links = t.List[t.List[str]]
 
 ETC = "/opt/cloudant/etc"
 LOCAL_INI = ETC + "/local.ini"
@@ -56,17 +56,17 @@ class _Node(object):
     """
 
     package = ""
-    config_directories = ()  # type: Tuple[str, ...]
-    install_options = ()  # type: Tuple[str, ...]
+    config_directories = ()  # type: tuple[str, ...]
+    install_options = ()  # type: tuple[str, ...]
 
     def __init__(self, options, host, backup):
-        # type: (Dict[str, Any], Host, str) -> None
+        # type: (dict[str, t.Any], Host, str) -> None
         self._options = options
         self._host = host
         self._backup = backup
 
     def command(self, argv):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """Run a command, and fail unless it exits with 0."""
         result = self._host.execute(argv)
         if result.rc != 0:
@@ -116,7 +116,7 @@ class _Node(object):
         return bool(missing_files or missing_links)
 
     def _missing_files(self, prefix):
-        # type: (str) -> List[Dict[str, Any]]
+        # type: (str) -> list[dict[str, t.Any]]
         """Return the backup's entries below a prefix whose files are gone, except those of the former package."""
         missing = []
         for entry in copies.read(self._backup)["files"]:
@@ -133,7 +133,7 @@ class _Node(object):
         return False
 
     def _content_to_restore(self, path, backup_path):
-        # type: (str, str) -> Any
+        # type: (str, str) -> t.Any
         with open(backup_path, "rb") as stream:
             return stream.read()
 
@@ -146,11 +146,11 @@ class DatabaseNode(_Node):
     """A database node. It keeps its identity and starts in maintenance mode."""
 
     package = "cloudant-dbnode"
-    config_directories = (ETC,)  # type: Tuple[str, ...]
-    install_options = ("--maintenance", "-db")  # type: Tuple[str, ...]
+    config_directories = (ETC,)  # type: tuple[str, ...]
+    install_options = ("--maintenance", "-db")  # type: tuple[str, ...]
 
     def cast_input(self, from_backup):
-        # type: (bool) -> Dict[str, Any]
+        # type: (bool) -> dict[str, t.Any]
         """Return dbnode.yaml. Fail if CAST would change the node's identity."""
         settings = self._settings(from_backup)
         vm_args = self._read(VM_ARGS, from_backup)
@@ -158,7 +158,7 @@ class DatabaseNode(_Node):
         return database_node(settings, _cookie(vm_args))
 
     def configure(self, is_retry, links):
-        # type: (bool, Links) -> List[str]
+        # type: (bool, Links) -> list[str]
         """Restore the configuration, restart if needed, and return notes for the report."""
         has_restored_files = self._restore_missing(ETC, links)
         has_changed_settings = self._carry_over_settings()
@@ -170,7 +170,7 @@ class DatabaseNode(_Node):
         return notes
 
     def _settings(self, from_backup, kinds=("default", "local")):
-        # type: (bool, Iterable[str]) -> Dict[Tuple[str, str], str]
+        # type: (bool, t.Iterable[str]) -> dict[tuple[str, str], str]
         """Return the effective settings of some kinds of ini file."""
         self._read(LOCAL_INI, from_backup)  # fails unless it exists
         paths = config.ini_files(self._locate(ETC, from_backup), kinds)
@@ -195,7 +195,7 @@ class DatabaseNode(_Node):
         return name == "default.ini" or name.startswith("default.d/")
 
     def _content_to_restore(self, path, backup_path):
-        # type: (str, str) -> Any
+        # type: (str, str) -> t.Any
         """Return a file's former content. One in local.d must not take the node out of maintenance mode."""
         directory_name = os.path.basename(os.path.dirname(path))
         if directory_name == "local.d" and path.endswith(".ini"):
@@ -220,7 +220,7 @@ class DatabaseNode(_Node):
         return bool(changed_paths)
 
     def _compare_vm_args(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Fail if the name or the cookie has changed. Return a note for each other line that is lost."""
         new = self._read(VM_ARGS)
         former = self._read(VM_ARGS, from_backup=True)
@@ -248,7 +248,7 @@ class DatabaseNode(_Node):
             )
 
     def _wait_for_flag(self):
-        # type: () -> Optional[str]
+        # type: () -> t.Optional[str]
         """Return IN or OUT as soon as CAST reports either. Raise its error if the last attempt fails too."""
         flag = CastFlag(self._options["cast_path"], self._host.execute)
         for _attempt in range(START_LIMIT - 1):
@@ -267,12 +267,12 @@ class BalancerNode(_Node):
     install_options = ("-lb",)
 
     def cast_input(self, from_backup):
-        # type: (bool) -> Dict[str, Any]
+        # type: (bool) -> dict[str, t.Any]
         """Return lbnode.yaml."""
         return balancer_node(self._read(HAPROXY_CFG, from_backup))
 
     def configure(self, is_retry, links):
-        # type: (bool, Links) -> List[str]
+        # type: (bool, Links) -> list[str]
         """Restore the former haproxy.cfg if HAProxy accepts it, restart if needed, and return notes for the report.
 
         CAST's file is saved beside it.

@@ -19,6 +19,7 @@ import re
 import socket
 import struct
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs
 from .._host.command import run_command
 from .._runtime import view
@@ -31,7 +32,6 @@ from .._runtime.engine import (
     pid_of,
 )
 from .._runtime.published import borrows_network
-from .._typing import Any, Dict, Iterator, List, Sequence, Set  # noqa: F401
 from .compose_project import LABEL
 
 FLOWS = "/proc/net/nf_conntrack"
@@ -42,7 +42,7 @@ LOOKS_UP_AGAIN = re.compile(r"(?m)^[^#\n]*\s(resolve\s*;|resolvers\s)")
 
 
 def survey(engine, container, others, files=()):
-    # type: (Engine, Dict[str, Any], List[Dict[str, Any]], Sequence[str]) -> Dict[str, List[str]]
+    # type: (Engine, dict[str, t.Any], list[dict[str, t.Any]], t.Sequence[str]) -> dict[str, list[str]]
     """Return the networks with neighbors on which the address will change, and the neighbors that then need a restart.
 
     files: those of the container's definition.
@@ -64,7 +64,7 @@ def survey(engine, container, others, files=()):
 
 
 def stranded_udp_ports(engine, container, files=()):
-    # type: (Engine, Dict[str, Any], Sequence[str]) -> List[str]
+    # type: (Engine, dict[str, t.Any], t.Sequence[str]) -> list[str]
     """Return the host's UDP ports whose senders would not reach a new container.
 
     The kernel keeps sending a flow to the old address for as long as its packets keep coming. Docker clears such flows;
@@ -75,7 +75,7 @@ def stranded_udp_ports(engine, container, files=()):
     networks = networks_of(container)
     if networks and not any(_address_changes(engine, container, network, files) for network in networks):
         return []
-    ports = set()  # type: Set[str]
+    ports = set()  # type: set[str]
     for port, bindings in (container["NetworkSettings"].get("Ports") or {}).items():
         if port.endswith("/udp"):
             ports.update(binding["HostPort"] for binding in bindings or ())
@@ -85,7 +85,7 @@ def stranded_udp_ports(engine, container, files=()):
 
 
 def _address_changes(engine, container, network, files):
-    # type: (Engine, Dict[str, Any], str, Sequence[str]) -> bool
+    # type: (Engine, dict[str, t.Any], str, t.Sequence[str]) -> bool
     """Return whether a new container would get another address on a network."""
     endpoint = networks_of(container)[network]
     requested = endpoint.get("IPAMConfig") or {}
@@ -97,7 +97,7 @@ def _address_changes(engine, container, network, files):
 
 
 def _is_written_down(address, container, files):
-    # type: (str, Dict[str, Any], Sequence[str]) -> bool
+    # type: (str, dict[str, t.Any], t.Sequence[str]) -> bool
     """Return whether an address occurs in a container's recorded command or in the files of its definition."""
     texts = [" ".join(create_command(container))]
     texts += [procfs.read_text(path) for path in files]
@@ -105,7 +105,7 @@ def _is_written_down(address, container, files):
 
 
 def _is_given(neighbor, address):
-    # type: (Dict[str, Any], str) -> bool
+    # type: (dict[str, t.Any], str) -> bool
     """Return whether a neighbor has an address in its arguments, variables, extra hosts or singly mounted files."""
     texts = list(neighbor.get("Args") or ())
     texts += neighbor["Config"].get("Env") or ()
@@ -118,7 +118,7 @@ def _is_given(neighbor, address):
 
 
 def _occurs_in(texts, address):
-    # type: (List[str], str) -> bool
+    # type: (list[str], str) -> bool
     return bool(re.search(r"(?<![\d.]){0}\b".format(re.escape(address)), "\n".join(texts)))
 
 
@@ -130,7 +130,7 @@ def _as_integer(address):
 
 
 def _first_ipv4_pool(network):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the first IPv4 pool of a Docker network, or {}."""
     ipam = network.get("IPAM") or {}
     for pool in ipam.get("Config") or ():
@@ -140,7 +140,7 @@ def _first_ipv4_pool(network):
 
 
 def _has_lower_free_address(network, address):
-    # type: (Dict[str, Any], str) -> bool
+    # type: (dict[str, t.Any], str) -> bool
     """Return whether the first IPv4 pool of a Docker network has a free address below this one."""
     pool = _first_ipv4_pool(network)
     if not pool:
@@ -163,13 +163,13 @@ def _has_lower_free_address(network, address):
 
 
 def _needs_restart(neighbor, container, names):
-    # type: (Dict[str, Any], Dict[str, Any], List[str]) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any], list[str]) -> bool
     """Return whether a neighbor keeps a container's address until it restarts. names: those of the container."""
     return _declares_restart(neighbor, container) or _requires_unit(neighbor, container) or _proxies_to(neighbor, names)
 
 
 def _requires_unit(neighbor, container):
-    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> bool
     """Return whether systemd would restart a neighbor's unit with a container's."""
     own_unit = labels(container).get(UNIT_LABEL)
     neighbor_unit = labels(neighbor).get(UNIT_LABEL)
@@ -180,7 +180,7 @@ def _requires_unit(neighbor, container):
 
 
 def _declares_restart(neighbor, container):
-    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> bool
     """Return whether a neighbor in the same Compose project has depends_on with restart: true for a container."""
     own_labels = labels(container)
     neighbor_labels = labels(neighbor)
@@ -196,7 +196,7 @@ def _declares_restart(neighbor, container):
 
 
 def _links_to(neighbor, container):
-    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> bool
     for endpoint in networks_of(neighbor).values():
         if any(link.startswith(name_of(container) + ":") for link in endpoint.get("Links") or ()):
             return True
@@ -204,7 +204,7 @@ def _links_to(neighbor, container):
 
 
 def _proxies_to(neighbor, names):
-    # type: (Dict[str, Any], List[str]) -> bool
+    # type: (dict[str, t.Any], list[str]) -> bool
     """Return whether a neighbor has the configuration of a proxy that looks one of some names up only at its start."""
     any_name = "|".join(re.escape(name) for name in names)
     target = re.compile(r"(?m)^\s*[^#\n]*\b(proxy_pass|server)\s[^#\n]*(?<![\w.-])({0}):\d".format(any_name))
@@ -215,7 +215,7 @@ def _proxies_to(neighbor, names):
 
 
 def _proxy_configurations(container):
-    # type: (Dict[str, Any]) -> Iterator[str]
+    # type: (dict[str, t.Any]) -> t.Iterator[str]
     """Yield the text of each small file in a running container's PROXY_DIRECTORIES."""
     root = view.root_of(pid_of(container))
     for top in PROXY_DIRECTORIES:

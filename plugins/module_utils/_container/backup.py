@@ -23,13 +23,13 @@ __metaclass__ = type
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs
 from .._host.paths import list_dir
 from .._host.store import make_dir, write_json
 from .._runtime import view
 from .._runtime.engine import ANONYMOUS, networks_of
 from .._runtime.layout import is_below
-from .._typing import Any, Dict, List  # noqa: F401
 from . import start_variables
 from .definitions import definition_of
 from .images import ARCHIVE
@@ -43,7 +43,7 @@ _QUADLET_PARTS = re.compile(r"[\w.-]+\.(?:volume|network|pod)\b")
 
 
 def adapted(container, options):
-    # type: (Any, Dict[str, Any]) -> Dict[str, Any]
+    # type: (t.Any, dict[str, t.Any]) -> dict[str, t.Any]
     """Return the options of node_backup with the container's mounts and files. Read-only."""
     layout = container.layout
     configuration = [layout.resolve(path) for path in options["configuration"]]
@@ -82,7 +82,7 @@ def _is_small(top):
 
 
 def _with_named_files(paths):
-    # type: (List[str]) -> List[str]
+    # type: (list[str]) -> list[str]
     """Return a definition's files, and those that it needs although they cannot name its image."""
     found = list(paths)
     for path in paths:
@@ -96,7 +96,7 @@ def _with_named_files(paths):
 
 
 def package(container, record_path):
-    # type: (Any, str) -> List[str]
+    # type: (t.Any, str) -> list[str]
     """Describe the running container beside its staged image, and return the files for package/."""
     engine = container.engine
     described, image = container.described()
@@ -121,5 +121,5 @@ def package(container, record_path):
 
 
 def has_network(engine, name):
-    # type: (Any, str) -> bool
+    # type: (t.Any, str) -> bool
     return not engine.attempt(["network", "inspect", "--", name]).rc

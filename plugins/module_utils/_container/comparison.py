@@ -18,13 +18,13 @@ __metaclass__ = type
 
 import collections
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, name_list, problem_of
 from .._runtime import description, published
 from .._runtime.engine import (
     Engine,  # noqa: F401
     name_of,
 )
-from .._typing import Any, Dict, List  # noqa: F401
 
 Forecast = collections.namedtuple("Forecast", ["container", "side_effects"])
 """What a definition would create.
@@ -57,10 +57,10 @@ class Differences(object):
 
     def __init__(self, gap=""):
         # type: (str) -> None
-        self.vital = []  # type: List[str]
-        self.acceptable = []  # type: List[str]
-        self.harmless = []  # type: List[str]
-        self.values = {}  # type: Dict[str, str]
+        self.vital = []  # type: list[str]
+        self.acceptable = []  # type: list[str]
+        self.harmless = []  # type: list[str]
+        self.values = {}  # type: dict[str, str]
         """Both values of a difference, unless they can be secret."""
         self.gap = gap
         """Why the containers could not be compared, or ""."""
@@ -78,7 +78,7 @@ class Differences(object):
             self.values[name] = "{0} -> {1}".format(now or "none", then or "none")
 
     def texts(self, names, variables):
-        # type: (List[str], Dict[str, List[str]]) -> List[str]
+        # type: (list[str], dict[str, list[str]]) -> list[str]
         """Return each name with its values, and with the variables that may be behind it."""
         texts = []
         for name in names:
@@ -95,7 +95,7 @@ class Differences(object):
 
 
 def compare(definition):
-    # type: (Any) -> Differences
+    # type: (t.Any) -> Differences
     """Return how a Definition's next container would differ from the present one.
 
     Raises FleetError if the server runs and the definition cannot create a container.
@@ -121,7 +121,7 @@ def compare(definition):
 
 
 def _compare_settings(definition, running, successor, image, differences):
-    # type: (Any, Dict[str, Any], Dict[str, Any], Dict[str, Any], Differences) -> None
+    # type: (t.Any, dict[str, t.Any], dict[str, t.Any], dict[str, t.Any], Differences) -> None
     """Add the settings in which two containers of an image differ, except those that change with the image's tag."""
     now = description.settings(running)
     then = description.settings(successor)
@@ -133,7 +133,7 @@ def _compare_settings(definition, running, successor, image, differences):
 
 
 def _compare_network_owners(definition, running, successor, differences):
-    # type: (Any, Dict[str, Any], Dict[str, Any], Differences) -> None
+    # type: (t.Any, dict[str, t.Any], dict[str, t.Any], Differences) -> None
     """Add a difference if two containers both borrow a network, as in a pod, but not from the same container."""
     if not (published.borrows_network(running) and published.borrows_network(successor)):
         return
@@ -149,7 +149,7 @@ def _compare_network_owners(definition, running, successor, differences):
 
 
 def _name_of_network_owner(engine, container):
-    # type: (Engine, Dict[str, Any]) -> str
+    # type: (Engine, dict[str, t.Any]) -> str
     """Return the name of the container whose network another one borrows, or "" if it does not exist."""
     owner = published.network_owner(engine, container)
     if owner is container:
@@ -158,7 +158,7 @@ def _name_of_network_owner(engine, container):
 
 
 def require_as_planned(definition):
-    # type: (Any) -> None
+    # type: (t.Any) -> None
     """Raise FleetError for a vital difference, or for an acceptable one that is new since preflight, hours ago."""
     differences = compare(definition)
     expected = definition.container.selection.get("expected", ())

@@ -20,13 +20,13 @@ import copy
 import json
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, name_list
 from .._host import procfs
 from .._host.command import Result  # noqa: F401
 from .._runtime import description, view
 from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import image_of
-from .._typing import Any, Dict, List, Optional, Set  # noqa: F401
 from . import compose_files, compose_variables, docker_api, probe_container, recorder
 from .comparison import Forecast
 from .compose_project import CONFIG_HASH, GIVE_VARIABLES, Project
@@ -42,7 +42,7 @@ NOT_ATTACHED = ("-d", "--detach", "--wait", "--no-start", "--help")
 
 
 def of(container, described):
-    # type: (Container, Dict[str, Any]) -> Compose
+    # type: (Container, dict[str, t.Any]) -> Compose
     """Return the definition of a container that Compose has made."""
     project = Project(container, described)
     if project.is_version_1:
@@ -54,17 +54,17 @@ class Compose(Definition):
     """A service that Compose 2 or later manages."""
 
     def __init__(self, container, described, project):
-        # type: (Container, Dict[str, Any], Project) -> None
+        # type: (Container, dict[str, t.Any], Project) -> None
         super(Compose, self).__init__(container, described)
         self._project = project
         self.files = project.files
         self.environ = project.environ
         self._replaced_with = ""
         """The image of a replacement that replace() need not make any more, or ""."""
-        self._has_pull_option = None  # type: Optional[bool]
+        self._has_pull_option = None  # type: t.Optional[bool]
 
     def _service(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the service's keys, as Compose understands them."""
         return dict(self._project.model()["services"][self._project.service])
 
@@ -83,11 +83,11 @@ class Compose(Definition):
         return str(service["image"])
 
     def image_variables(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return compose_variables.behind_image(self._project)
 
     def variables_behind(self, names):
-        # type: (List[str]) -> Dict[str, List[str]]
+        # type: (list[str]) -> dict[str, list[str]]
         return compose_variables.behind_settings(self._project, names)
 
     def _image_remedy(self, reference):
@@ -101,18 +101,18 @@ class Compose(Definition):
         return remedy.format(own_line, name_list(variables))
 
     def _tag_variables(self):
-        # type: () -> Set[str]
+        # type: () -> set[str]
         """Return the variables that both name the image and reach the container, as when .env is also its env_file."""
         environment = self._service().get("environment") or {}
         names = self._project.variables_of_images()
         return {name for name in names if name in environment and str(environment[name]) in self.reference()}
 
     def follows_image(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return [description.VARIABLE + name for name in sorted(self._tag_variables())]
 
     def essentials(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         service = self._service()
         named = {description.FIELD + key: service.get(key) for key in ESSENTIAL_KEYS}
         for name, value in (service.get("environment") or {}).items():
@@ -129,7 +129,7 @@ class Compose(Definition):
         return {name: json.dumps(value) for name, value in named.items() if name not in following}
 
     def needed_networks(self, connected):
-        # type: (List[str]) -> List[str]
+        # type: (list[str]) -> list[str]
         if self._project.is_version_1:  # its container is copied
             return connected
         declared = self._project.model().get("networks") or {}
@@ -137,7 +137,7 @@ class Compose(Definition):
         return [network["name"] for network in used if network.get("external")]
 
     def edits(self, reference):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return the first candidate edit with which only the service's image changes, or raise FleetError."""
         old_reference = self.reference()
         if old_reference == reference:
@@ -147,7 +147,7 @@ class Compose(Definition):
         wanted = _without_variables(self._project.model(), tag_variables)
         wanted["services"][service_name]["image"] = reference
 
-        also_changed = set()  # type: Set[str]
+        also_changed = set()  # type: set[str]
         for path in self.files:
             for text in compose_files.candidates(procfs.read_text(path), old_reference, reference):
                 model = _without_variables(self._project.model_with_text(path, text), tag_variables)
@@ -169,7 +169,7 @@ class Compose(Definition):
             super(Compose, self).set_image(reference)
 
     def forecast(self, running):
-        # type: (Dict[str, Any]) -> Forecast
+        # type: (dict[str, t.Any]) -> Forecast
         """Record what up would do, and describe the container that it requests.
 
         Raises FleetError if it requests several, or if it neither completes a request nor would change anything else.
@@ -207,7 +207,7 @@ class Compose(Definition):
             return self._project.run(arguments, {"DOCKER_HOST": address})
 
     def _recorded_arguments(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the arguments of the change itself, so that an option that this Compose lacks is found now."""
         return self._up_arguments("--no-start", "--force-recreate")
 
@@ -241,7 +241,7 @@ class Compose(Definition):
                 raise unsafe(problem.format(pid), remedy)
 
     def _up_arguments(self, *options):
-        # type: (*str) -> List[str]
+        # type: (*str) -> list[str]
         """Return the arguments of an up for this service alone. Raises FleetError if it would pull the image."""
         if self._has_pull_option is None:
             self._has_pull_option = "--pull" in self._project.run(["up", "--help"]).out
@@ -258,7 +258,7 @@ class Compose(Definition):
         return bool(self.container.inspect().get("Image") != self.image()["Id"])
 
     def stop_command(self, seconds):
-        # type: (int) -> List[str]
+        # type: (int) -> list[str]
         """Return the command that stops the server, and that also replaces an outdated container if it can."""
         self._replaced_with = ""
         # Compose creates the new container before it stops the old one.
@@ -291,7 +291,7 @@ class Compose(Definition):
             raise FleetError("Compose could not replace the container: " + self._project.error_of(result))
 
     def start_command(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         if set(SET_UP_AT_START).intersection(self._service()):
             return self._project.command(self._up_arguments("--detach"))
         return super(Compose, self).start_command()  # the engine is faster than Compose
@@ -305,12 +305,12 @@ class Compose1(Compose):
     """
 
     def __init__(self, container, described, project):
-        # type: (Container, Dict[str, Any], Project) -> None
+        # type: (Container, dict[str, t.Any], Project) -> None
         super(Compose1, self).__init__(container, described, project)
         self._copy = Plain(container, described, container.staged())
 
     def _recorded_arguments(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         # It connects the networks only when it starts a container.
         return ["up", "--no-deps", "--no-build", "--detach", self._project.service]
 
@@ -337,7 +337,7 @@ class Compose1(Compose):
         self._create_successor()
 
     def stop_command(self, seconds):
-        # type: (int) -> List[str]
+        # type: (int) -> list[str]
         return self._copy.stop_command(seconds)
 
     def replace(self):
@@ -348,19 +348,19 @@ class Compose1(Compose):
         self._copy.replace()
 
     def start_command(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return self._copy.start_command()
 
 
 def _is_attached_up(words):
-    # type: (List[str]) -> bool
+    # type: (list[str]) -> bool
     """Return whether a command line is an up of docker compose or docker-compose that stays attached."""
     is_compose_up = "up" in words and "compose" in "".join(words[:2])
     return is_compose_up and set(words).isdisjoint(NOT_ATTACHED)
 
 
 def _without_variables(model, names):
-    # type: (Dict[str, Any], Set[str]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], set[str]) -> dict[str, t.Any]
     """Return a copy of a model in which no service has these variables."""
     model = copy.deepcopy(model)
     for service in model["services"].values():
@@ -370,6 +370,6 @@ def _without_variables(model, names):
 
 
 def _differing_services(model, wanted):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> list[str]
     """Return the names of a model's services that are not as in another model."""
     return [name for name, service in model["services"].items() if service != wanted["services"].get(name)]

@@ -11,8 +11,8 @@ __metaclass__ = type
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs, unit_files
-from .._typing import Dict, Iterator, List, Match, Set  # noqa: F401
 from .reference import parse
 
 _FILE_NAME = re.compile(r"""(?<![^\s"'\[,=])[\w./@+-]*(?:\.ya?ml|\.env)(?![^\s"'\],}])""")
@@ -29,7 +29,7 @@ def _statements(text):
 
 
 def with_included(paths, variables):
-    # type: (List[str], Dict[str, str]) -> List[str]
+    # type: (list[str], dict[str, str]) -> list[str]
     """Return the paths that exist, the YAML and environment files that they name, and the .env beside each of these.
 
     variables: those of the start script.
@@ -48,17 +48,17 @@ def with_included(paths, variables):
 
 
 def assigned_variables(paths):
-    # type: (List[str]) -> Dict[str, str]
+    # type: (list[str]) -> dict[str, str]
     """Return the variables of the environment files among some paths."""
     return unit_files.script_variables([path for path in paths if not path.endswith((".yml", ".yaml"))])
 
 
 def _interpolated(text, variables):
-    # type: (str, Dict[str, str]) -> str
+    # type: (str, dict[str, str]) -> str
     """Return a text with each variable replaced by its value, or else by its default, or else by nothing."""
 
     def value_of(use):
-        # type: (Match[str]) -> str
+        # type: (t.Match[str]) -> str
         braced_name, default, bare_name = use.groups()
         value = variables.get(braced_name or bare_name)
         if value:
@@ -69,21 +69,21 @@ def _interpolated(text, variables):
 
 
 def variables_in(text):
-    # type: (str) -> Set[str]
+    # type: (str) -> set[str]
     """Return the names of the variables that a text uses."""
     names = {braced or bare for braced, _default, bare in _VARIABLE.findall(_statements(text))}
     return names.difference([""])
 
 
 def variables_of_images(text):
-    # type: (str) -> Set[str]
+    # type: (str) -> set[str]
     """Return the names of the variables that the image lines of a text use."""
     image_lines = re.findall(r"""\bimage["']? *:.*""", _statements(text))
     return variables_in("\n".join(image_lines))
 
 
 def candidates(text, old, new):
-    # type: (str, str, str) -> Iterator[str]
+    # type: (str, str, str) -> t.Iterator[str]
     """Yield the text with one occurrence of a reference, of its tag or of its version replaced."""
     replacements = [
         (old, new),

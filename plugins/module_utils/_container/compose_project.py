@@ -18,6 +18,7 @@ import textwrap
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import name_list
 from .._host import procfs
 from .._host.command import (
@@ -28,7 +29,6 @@ from .._host.store import native
 from .._runtime import view
 from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import SECRET_NAME, labels
-from .._typing import Any, Dict, List, Optional, Sequence, Set  # noqa: F401
 from . import compose_files, start_variables
 from .definition import unsafe
 
@@ -81,7 +81,7 @@ class Project(object):
     """
 
     def __init__(self, container, described):
-        # type: (Container, Dict[str, Any]) -> None
+        # type: (Container, dict[str, t.Any]) -> None
         self._engine = container.engine
         self._labels = labels(described)
         self.name = self._label("project")
@@ -102,12 +102,12 @@ class Project(object):
         self._base += ["--file=" + path for path in compose_paths]
         self._base += ["--env-file=" + path for path in environment_paths]
         self._keeps_old_name = self._is_name_of_version_1(container.name) and not self.is_version_1
-        self._profiles = []  # type: List[str]
+        self._profiles = []  # type: list[str]
         if not self.is_version_1:  # an edit must not change a service of another profile either
             self._profiles = ["--profile", "*"]
 
-        self._model = {}  # type: Dict[str, Any]
-        self._model_texts = []  # type: List[str]
+        self._model = {}  # type: dict[str, t.Any]
+        self._model_texts = []  # type: list[str]
         """The texts of the files from which _model was made."""
 
     def _label(self, name):
@@ -115,7 +115,7 @@ class Project(object):
         return self._labels.get(LABEL + name, "")
 
     def _paths(self, label):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the absolute paths of the files that a label lists."""
         return [os.path.normpath(os.path.join(self.directory, path)) for path in self._label(label).split(",") if path]
 
@@ -131,7 +131,7 @@ class Project(object):
             self.files.append(path)
 
     def _require_usable(self, compose_paths, environment_paths):
-        # type: (List[str], List[str]) -> None
+        # type: (list[str], list[str]) -> None
         remedy = "keep the project's files on this host, and start it once from there with docker compose up -d"
         missing = [path for path in compose_paths + environment_paths if not os.path.isfile(path)]
         if missing or not compose_paths:
@@ -142,7 +142,7 @@ class Project(object):
             raise unsafe(problem, remedy + ", or use Quadlet")
 
     def _environment(self, described):
-        # type: (Dict[str, Any]) -> Dict[str, str]
+        # type: (dict[str, t.Any]) -> dict[str, str]
         """Return Compose's environment: as near to the owner's as is known, but always with root's engine."""
         environ = {"DOCKER_CONFIG": os.path.expanduser("~/.docker"), "PWD": self.directory}
         environ.update(self._engine.environ)
@@ -152,7 +152,7 @@ class Project(object):
         return environ
 
     def _home_of_owner(self, described):
-        # type: (Dict[str, Any]) -> str
+        # type: (dict[str, t.Any]) -> str
         """Return what ~ and $HOME meant when the project was started, if its files use them and a mount shows it."""
         if not re.search(r"~/|\$\{?HOME", "".join(self.texts())):
             return ""
@@ -170,7 +170,7 @@ class Project(object):
         return self._version(STANDALONE).startswith("1.")
 
     def _current_program(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the command of Compose 2 or later. Raises FleetError if root has none."""
         # Versions hash a service differently, so this should be the one that the owner calls.
         programs = [PLUGIN, STANDALONE] if self._engine.name == "docker" else [STANDALONE, PLUGIN]
@@ -181,15 +181,15 @@ class Project(object):
         raise unsafe(problem, "install the Compose plugin of Docker")
 
     def _version(self, program):
-        # type: (List[str]) -> str
+        # type: (list[str]) -> str
         return str(run_command(program + ["version", "--short"], self.environ).out)
 
     def texts(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return [procfs.read_text(path) for path in self.files]
 
     def command(self, arguments):
-        # type: (Sequence[str]) -> List[str]
+        # type: (t.Sequence[str]) -> list[str]
         """Return a command line, which needs environ."""
         options = list(self._profiles)
         # Only up gets this option: with it, config of 2.26 forgets the default network.
@@ -198,7 +198,7 @@ class Project(object):
         return self._base + options + list(arguments)
 
     def run(self, arguments, environ=None):
-        # type: (Sequence[str], Optional[Dict[str, str]]) -> Result
+        # type: (t.Sequence[str], t.Optional[dict[str, str]]) -> Result
         return run_command(self.command(arguments), dict(self.environ, **(environ or {})))
 
     def error_of(self, result):
@@ -211,7 +211,7 @@ class Project(object):
         return text
 
     def model(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the project as Compose understands its files now. Raises FleetError if that lacks the service."""
         texts = self.texts()
         if texts == self._model_texts:
@@ -228,7 +228,7 @@ class Project(object):
         return model
 
     def model_with_text(self, path, text):
-        # type: (str, str) -> Dict[str, Any]
+        # type: (str, str) -> dict[str, t.Any]
         """Return the model if a file had another text. It has no services if Compose rejects that."""
         with tempfile.NamedTemporaryFile(dir=view.DIRECTORY) as copy:
             copy.write(to_bytes(text))
@@ -238,30 +238,30 @@ class Project(object):
         return self._model_of(result)
 
     def model_with_variable(self, name, value):
-        # type: (str, str) -> Dict[str, Any]
+        # type: (str, str) -> dict[str, t.Any]
         """Return the model if a variable had another value, like model_with_text()."""
         return self._model_of(self.run(self._config_arguments(), {name: value}))
 
     def used_variables(self):
-        # type: () -> Set[str]
+        # type: () -> set[str]
         return compose_files.variables_in("\n".join(self.texts()))
 
     def variables_of_images(self):
-        # type: () -> Set[str]
+        # type: () -> set[str]
         """Return the variables that the image of any service uses."""
         return compose_files.variables_of_images("\n".join(self.texts()))
 
     def known_variables(self):
-        # type: () -> Set[str]
+        # type: () -> set[str]
         """Return the names of the variables that Compose gets from us or from a file."""
         return set(self.environ).union(compose_files.assigned_variables(self.files))
 
     def _config_arguments(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return ["config"] if self.is_version_1 else ["config", "--format", "json"]
 
     def _own_profiles(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the options that activate the service's profiles."""
         # Naming a service to Compose activates it too, and so shows them.
         result = run_command(self._base + self._config_arguments() + [self.service], self.environ)
@@ -279,7 +279,7 @@ class Project(object):
         return unsafe("Compose cannot use {0}: {1}".format(self.files[0], cause), remedy)
 
     def _model_of(self, result):
-        # type: (Result) -> Dict[str, Any]
+        # type: (Result) -> dict[str, t.Any]
         """Return the model that config has printed. It has no services if config has failed."""
         if result.rc:
             return {"services": {}}
@@ -289,7 +289,7 @@ class Project(object):
 
 
 def outline(text):
-    # type: (str) -> Any
+    # type: (str) -> t.Any
     """Return the nested mappings of the YAML that docker-compose 1 prints, which has no other format.
 
     All else stays text, and a key with the value {} is left out.

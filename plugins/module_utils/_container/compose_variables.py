@@ -11,8 +11,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._runtime import description
-from .._typing import Any, Dict, List, Optional  # noqa: F401
 from .comparison import IMAGE
 from .compose_project import Project  # noqa: F401
 
@@ -36,14 +36,14 @@ TEST_VALUES = ("1", "/1", "127.0.0.2", "true", "always")
 
 
 def behind_image(project):
-    # type: (Project) -> List[str]
+    # type: (Project) -> list[str]
     """Return the variables on which the service's image depends."""
     variables = sorted(project.variables_of_images())
     return [variable for variable in variables if IMAGE in _dependent_prefixes(project, variable)]
 
 
 def behind_settings(project, settings):
-    # type: (Project, List[str]) -> Dict[str, List[str]]
+    # type: (Project, list[str]) -> dict[str, list[str]]
     """Return the variables on which each of some settings depends, by the setting's name."""
     prefixes = {variable: _dependent_prefixes(project, variable) for variable in project.used_variables()}
     service = project.model()["services"][project.service]
@@ -57,7 +57,7 @@ def behind_settings(project, settings):
 
 
 def _dependent_prefixes(project, variable):
-    # type: (Project, str) -> List[str]
+    # type: (Project, str) -> list[str]
     """Return how the names of the settings begin that change with a variable."""
     model = project.model()
     other = _model_with_test_value(project, model, variable)
@@ -65,7 +65,7 @@ def _dependent_prefixes(project, variable):
         return []
     service = model["services"][project.service]
     other_service = other["services"][project.service]
-    prefixes = []  # type: List[str]
+    prefixes = []  # type: list[str]
     for key in _differing_keys(service, other_service):
         prefixes += _prefixes_of_key(key, service.get(key), other_service.get(key))
     for key in ("networks", "volumes"):  # the project's own sections give them their names
@@ -75,7 +75,7 @@ def _dependent_prefixes(project, variable):
 
 
 def _model_with_test_value(project, model, variable):
-    # type: (Project, Dict[str, Any], str) -> Optional[Dict[str, Any]]
+    # type: (Project, dict[str, t.Any], str) -> t.Optional[dict[str, t.Any]]
     """Return the model with the first test value that Compose accepts and that changes it; None if there is none."""
     for value in TEST_VALUES:
         other = project.model_with_variable(variable, value)
@@ -85,7 +85,7 @@ def _model_with_test_value(project, model, variable):
 
 
 def _prefixes_of_key(key, value, other_value):
-    # type: (str, Any, Any) -> List[str]
+    # type: (str, t.Any, t.Any) -> list[str]
     """Return how the names of the settings begin in which two values of a service's key differ."""
     if key == "environment":
         return [description.VARIABLE + name for name in _differing_keys(value or {}, other_value or {})]
@@ -97,12 +97,12 @@ def _prefixes_of_key(key, value, other_value):
 
 
 def _differing_keys(mapping, other):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> list[str]
     return [key for key in set(mapping).union(other) if mapping.get(key) != other.get(key)]
 
 
 def _matches(setting, prefixes):
-    # type: (str, List[str]) -> bool
+    # type: (str, list[str]) -> bool
     """Return whether a setting's name has one of some prefixes. That of a variable must be equal to one."""
     if setting.startswith(description.VARIABLE):
         return setting in prefixes

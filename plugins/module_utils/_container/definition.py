@@ -18,10 +18,10 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import files
 from .._runtime.container import Container  # noqa: F401
-from .._typing import Any, Dict, List  # noqa: F401
 from . import comparison
 
 
@@ -55,12 +55,12 @@ class Definition(object):
     """Whether each start pulls the image."""
 
     def __init__(self, container, described):
-        # type: (Container, Dict[str, Any]) -> None
+        # type: (Container, dict[str, t.Any]) -> None
         self.container = container
         self.engine = container.engine
         self.described = described
-        self.files = []  # type: List[str]
-        self.environ = {}  # type: Dict[str, str]
+        self.files = []  # type: list[str]
+        self.environ = {}  # type: dict[str, str]
         """The environment of stop_command() and start_command()."""
         self._was_compared = False
 
@@ -70,12 +70,12 @@ class Definition(object):
         raise NotImplementedError
 
     def image(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Describe the image of the next start; {} if it has not been pulled."""
         return dict(self.engine.inspect("image", self.reference()))
 
     def edits(self, reference):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return the text of each file that changes for another image. Raises FleetError if no edit is safe."""
         return {}
 
@@ -113,37 +113,37 @@ class Definition(object):
             self.require_as_planned(self.reference())
 
     def forecast(self, running):
-        # type: (Dict[str, Any]) -> comparison.Forecast
+        # type: (dict[str, t.Any]) -> comparison.Forecast
         """Return the container that this definition would create now, if it named the image of the running one."""
         raise NotImplementedError
 
     def image_variables(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the variables through which a start script could choose the image."""
         return []
 
     def follows_image(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the names of the settings that set_image() changes too."""
         return []
 
     def variables_behind(self, names):
-        # type: (List[str]) -> Dict[str, List[str]]
+        # type: (list[str]) -> dict[str, list[str]]
         """Return for each of some settings the variables through which a start script could change it."""
         return {}
 
     def essentials(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the settings that decide what the server runs on, by name, if they are known without a container."""
         return {}
 
     def needed_networks(self, connected):
-        # type: (List[str]) -> List[str]
+        # type: (list[str]) -> list[str]
         """Return the networks that must exist before a start. connected: those of an earlier container."""
         return connected
 
     def stop_command(self, seconds):
-        # type: (int) -> List[str]
+        # type: (int) -> list[str]
         return list(self.engine.command(["stop", "-t", str(seconds), self.container.name]))
 
     def replace(self):
@@ -151,5 +151,5 @@ class Definition(object):
         """Give the stopped container the defined image, unless the start does that."""
 
     def start_command(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return list(self.engine.command(["start", self.container.name]))

@@ -8,9 +8,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs
 from .._runtime.engine import labels
-from .._typing import Any  # noqa: F401
 from . import compose, plain, unit
 from .compose_project import CONFIG_HASH, PODMAN_COMPOSE_LABEL
 from .definition import (
@@ -20,7 +20,7 @@ from .definition import (
 
 
 def definition_of(container):
-    # type: (Any) -> Definition
+    # type: (t.Any) -> Definition
     """Return what defines a container: a Compose project, a unit that creates it, or else the container itself.
 
     Raises FleetError if that cannot be changed safely.

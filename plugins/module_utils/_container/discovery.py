@@ -19,6 +19,7 @@ __metaclass__ = type
 import collections
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import procfs
 from .._host.binding import Binding
@@ -29,7 +30,6 @@ from .._runtime import view
 from .._runtime.container import namespace, pids_named
 from .._runtime.engine import Engine, labels, name_of, pid_of, variables
 from .._runtime.launcher import MARK
-from .._typing import Any, Dict, List, Optional  # noqa: F401
 from .products import PRODUCTS
 
 Orchestrator = collections.namedtuple("Orchestrator", ["label", "name", "how_to_update"])
@@ -48,7 +48,7 @@ _Candidate = collections.namedtuple("_Candidate", ["engine", "container", "progr
 
 
 def find(name, programs, state_dir):
-    # type: (Optional[str], List[str], str) -> Discovery
+    # type: (t.Optional[str], list[str], str) -> Discovery
     """Return the one container of a server of some programs, or raise FleetError. name: the container's, or None."""
     bindings = {program: Binding(state_dir, product_of(program)).read() for program in programs}
     listed = _list_containers(name, [bound["engine"] for bound in bindings.values() if bound])
@@ -78,7 +78,7 @@ def find(name, programs, state_dir):
 
 
 def _engines(name, bound_engines):
-    # type: (Optional[str], List[str]) -> List[Engine]
+    # type: (t.Optional[str], list[str]) -> list[Engine]
     """Return the engines that are in use, or that the state directory names."""
     # A request would start an idle Docker, or create Podman's storage.
     docker_runs = any(_is_in_own_user_namespace(daemon["pid"]) for daemon in procfs.find("dockerd"))
@@ -97,7 +97,7 @@ def _is_in_own_user_namespace(pid):
 
 
 def _list_containers(name, bound_engines):
-    # type: (Optional[str], List[str]) -> List[_Listed]
+    # type: (t.Optional[str], list[str]) -> list[_Listed]
     """Return the containers of all engines in use, except our own temporary ones."""
     listed = []
     for engine in _engines(name, bound_engines):
@@ -108,13 +108,13 @@ def _list_containers(name, bound_engines):
 
 
 def _namespace_of(container):
-    # type: (Dict[str, Any]) -> Optional[str]
+    # type: (dict[str, t.Any]) -> t.Optional[str]
     """Return a container's mount namespace, or None if it does not run."""
     return namespace(pid_of(container))
 
 
 def _contained_servers(programs):
-    # type: (List[str]) -> Dict[int, str]
+    # type: (list[str]) -> dict[int, str]
     """Return the program of each server that runs in any container, by its pid."""
     servers = {}
     for program in programs:
@@ -140,7 +140,7 @@ def _is_contained_server(pid, program):
 
 
 def _candidates(listed, name, programs, program_by_namespace):
-    # type: (List[_Listed], Optional[str], List[str], Dict[Optional[str], str]) -> List[_Candidate]
+    # type: (list[_Listed], t.Optional[str], list[str], dict[t.Optional[str], str]) -> list[_Candidate]
     """Return the containers that run a server or have a product's image; with a name, only those of that name."""
     candidates = []
     for engine, container in listed:
@@ -151,7 +151,7 @@ def _candidates(listed, name, programs, program_by_namespace):
 
 
 def _program_of_image(container, programs):
-    # type: (Dict[str, Any], List[str]) -> str
+    # type: (dict[str, t.Any], list[str]) -> str
     """Return the first of some programs whose version variable a container has, or ""."""
     for program in programs:
         if PRODUCTS[program].version_variable in variables(container):
@@ -160,7 +160,7 @@ def _program_of_image(container, programs):
 
 
 def _bound_candidates(candidates, name, bound, state_dir):
-    # type: (List[_Candidate], Optional[str], Dict[str, Any], str) -> List[_Candidate]
+    # type: (list[_Candidate], t.Optional[str], dict[str, t.Any], str) -> list[_Candidate]
     """Return the candidates that the state directory belongs to. Raises FleetError if there are only others."""
     matches = [candidate for candidate in candidates if name_of(candidate.container) == bound["name"]]
     if not matches:  # a renamed container is known by its mounts
@@ -178,7 +178,7 @@ def _bound_candidates(candidates, name, bound, state_dir):
 
 
 def _runs_on_mounts(container, mounts):
-    # type: (Dict[str, Any], List[Dict[str, Any]]) -> bool
+    # type: (dict[str, t.Any], list[dict[str, t.Any]]) -> bool
     """Return whether a container runs, and has the source of each of some mounts that can hold data."""
     if not pid_of(container):
         return False
@@ -188,7 +188,7 @@ def _runs_on_mounts(container, mounts):
 
 
 def _require_exactly_one(chosen, name, programs):
-    # type: (List[_Candidate], Optional[str], List[str]) -> None
+    # type: (list[_Candidate], t.Optional[str], list[str]) -> None
     if not chosen:
         named = " named " + name if name else ""
         products = " or ".join(PRODUCTS[program].name for program in programs)
@@ -212,7 +212,7 @@ def _refuse_state_of_package(state_dir, program):
 
 
 def shared_state(state_dir, bound):
-    # type: (str, Dict[str, Any]) -> FleetError
+    # type: (str, dict[str, t.Any]) -> FleetError
     """Return the error for a state directory of another server. bound: its container's selection; {} for a package."""
     owner = "the container " + bound["name"] if bound else "a server from a package"
     problem = "{0} holds the state of {1}".format(state_dir, owner)
@@ -229,7 +229,7 @@ def _unsupported(where, how_to_update):
 
 
 def _refuse_unlisted_servers(pids, listed):
-    # type: (List[int], List[_Listed]) -> None
+    # type: (list[int], list[_Listed]) -> None
     """Raise FleetError if a server outside the listed containers runs under Kubernetes or as another user."""
     listed_namespaces = [_namespace_of(entry.container) for entry in listed]
     for pid in pids:
@@ -238,7 +238,7 @@ def _refuse_unlisted_servers(pids, listed):
 
 
 def _refuse_managed(container):
-    # type: (Dict[str, Any]) -> None
+    # type: (dict[str, t.Any]) -> None
     """Raise FleetError if an orchestrator manages a container, or its user ids are not the host's."""
     for orchestrator in ORCHESTRATORS:
         if orchestrator.label in labels(container):

@@ -13,18 +13,18 @@ import contextlib
 import json
 import socket
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host.store import native
 from .._runtime.engine import Engine  # noqa: F401
 from .._stdlib import HTTPConnection, HTTPException
-from .._typing import Any, Dict, Optional  # noqa: F401
 
 Response = collections.namedtuple("Response", ["status", "headers", "body"])
 TIMEOUT = 300
 
 
 def send(engine, method, path, body=None):
-    # type: (Engine, str, str, Optional[Dict[str, Any]]) -> Response
+    # type: (Engine, str, str, t.Optional[dict[str, t.Any]]) -> Response
     """Send a request, and return the response whatever its status. Raises FleetError if there is none."""
     content = None if body is None else json.dumps(body)
     with contextlib.closing(HTTPConnection("localhost")) as connection:
@@ -41,7 +41,7 @@ def send(engine, method, path, body=None):
 
 
 def parsed(body):
-    # type: (bytes) -> Any
+    # type: (bytes) -> t.Any
     """Return the JSON value of a body, or {} if it has none."""
     try:
         return native(json.loads(body.decode("utf-8")))
@@ -50,7 +50,7 @@ def parsed(body):
 
 
 def post(engine, path, body):
-    # type: (Engine, str, Dict[str, Any]) -> None
+    # type: (Engine, str, dict[str, t.Any]) -> None
     """Send a request that creates or connects a container. Raises FleetError if the engine refuses it."""
     response = send(engine, "POST", path, body)
     if response.status >= 300:

@@ -14,6 +14,7 @@ __metaclass__ = type
 import collections
 import json
 
+from .. import _annotations as t  # noqa: F401
 from .._runtime import description
 from .._runtime.engine import (
     ANONYMOUS,
@@ -22,7 +23,6 @@ from .._runtime.engine import (
     labels,
     networks_of,
 )
-from .._typing import Any, Dict  # noqa: F401
 from . import docker_api
 
 Request = collections.namedtuple("Request", ["name", "body", "networks", "version"])
@@ -36,10 +36,10 @@ DEFERRED_BINDS = "dbfleet.binds"
 
 
 def request_like(model, config, name, reference):
-    # type: (Dict[str, Any], Dict[str, Any], str, str) -> Request
+    # type: (dict[str, t.Any], dict[str, t.Any], str, str) -> Request
     """Return the request for a container like model. config: the model's own settings."""
     host_config = _host_config(model)
-    body = dict(config, Image=reference, HostConfig=host_config, Labels=dict(config["Labels"]))  # type: Dict[str, Any]
+    body = dict(config, Image=reference, HostConfig=host_config, Labels=dict(config["Labels"]))  # type: dict[str, t.Any]
     if DEFERRED_BINDS in body["Labels"]:
         host_config["Binds"] = json.loads(body["Labels"].pop(DEFERRED_BINDS))
     body["ExposedPorts"] = dict(config["ExposedPorts"])
@@ -91,7 +91,7 @@ def defer_relabelling(request):
 
 
 def has_deferred_relabelling(container):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     return DEFERRED_BINDS in labels(container)
 
 
@@ -106,7 +106,7 @@ def _without_relabelling(bind):
 
 
 def _host_config(model):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return a container's HostConfig, with its anonymous volumes by their names so that a copy gets the same ones."""
     host_config = dict(model["HostConfig"])
     bind_sources = [bind.split(":")[0] for bind in host_config.get("Binds") or ()]
@@ -126,7 +126,7 @@ def _host_config(model):
 
 
 def _endpoint(model, network):
-    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], str) -> dict[str, t.Any]
     """Return what was requested for a connection to a network, without what the engine chose."""
     shown = model["NetworkSettings"]["Networks"][network]
     endpoint = {key: shown[key] for key in ("IPAMConfig", "Links", "DriverOpts", "GwPriority") if shown.get(key)}

@@ -24,6 +24,7 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, problem_of
 from .._host.command import TIMED_OUT
 from .._host.job import monotonic, wait_until
@@ -31,7 +32,6 @@ from .._runtime import health, successor
 from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import Engine  # noqa: F401
 from .._runtime.launcher import MARK
-from .._typing import Any, Dict, List, Optional  # noqa: F401
 from . import isolated, locations
 
 START_SECONDS = 90
@@ -54,16 +54,16 @@ class Attempt(object):
     def __init__(self):
         # type: () -> None
         self.start_error = ""
-        self.locations = None  # type: Optional[locations.Locations]
+        self.locations = None  # type: t.Optional[locations.Locations]
         self.config_content = b""
-        self.differences = []  # type: List[locations.Difference]
+        self.differences = []  # type: list[locations.Difference]
         self.has_health_check = False
         self.health_error = ""
         self.lacks_program = False
 
 
 def run(container, image, account, staged_path):
-    # type: (Container, Dict[str, Any], List[int], str) -> Outcome
+    # type: (Container, dict[str, t.Any], list[int], str) -> Outcome
     """Test an image, and record how it starts the server.
 
     account: the one that the image declares, which is returned if no server starts. staged_path: the image's record.
@@ -79,7 +79,7 @@ def run(container, image, account, staged_path):
 
 
 def _run(container, image, account, staged_path):
-    # type: (Container, Dict[str, Any], List[int], str) -> Outcome
+    # type: (Container, dict[str, t.Any], list[int], str) -> Outcome
     described, running_image = container.described()
     server = container.server()
     if not server:
@@ -109,7 +109,7 @@ def _run(container, image, account, staged_path):
 
 
 def verdict(new, control):
-    # type: (Attempt, Attempt) -> Dict[str, Any]
+    # type: (Attempt, Attempt) -> dict[str, t.Any]
     """Return the results of node_package for a new image that has failed. control: the running image's attempt."""
     if new.start_error and control.start_error:
         cause = "without a network and data, it fails ({0}), and so does the running image ({1})"
@@ -133,7 +133,7 @@ def verdict(new, control):
 
 
 def _attempt(container, running, directory, image, account, check):
-    # type: (Container, locations.Locations, str, Dict[str, Any], List[int], Optional[health.Check]) -> Attempt
+    # type: (Container, locations.Locations, str, dict[str, t.Any], list[int], t.Optional[health.Check]) -> Attempt
     """Start an image in isolation, compare its server with the running one and, if they agree, run a health check.
 
     Raises ExecFailed if the engine cannot enter the container while that runs.
@@ -162,7 +162,7 @@ def _attempt(container, running, directory, image, account, check):
 
 
 def _await_server(test, ports):
-    # type: (isolated.Isolated, List[int]) -> int
+    # type: (isolated.Isolated, list[int]) -> int
     """Return the process that listens on the running server's ports. Raises FleetError if none does in time."""
     wait_until(lambda: test.has_exited() or _listening_server(test, ports), START_SECONDS, pause=POLL_SECONDS)
     pid = _listening_server(test, ports)
@@ -170,7 +170,7 @@ def _await_server(test, ports):
         return pid
     if test.has_exited():
         raise FleetError("it exits without a message")
-    other_ports = []  # type: List[int]
+    other_ports = []  # type: list[int]
     for pid in test.servers():
         other_ports += sorted(locations.listeners(pid))
     if other_ports:
@@ -179,7 +179,7 @@ def _await_server(test, ports):
 
 
 def _listening_server(test, ports):
-    # type: (isolated.Isolated, List[int]) -> int
+    # type: (isolated.Isolated, list[int]) -> int
     """Return the server that listens on all of some ports, or 0. That of a first-run setup has another port."""
     for pid in test.servers():
         own_ports = locations.listeners(pid)
@@ -189,7 +189,7 @@ def _listening_server(test, ports):
 
 
 def _address_differences(ports, running_pid, new_pid):
-    # type: (List[int], int, int) -> List[locations.Difference]
+    # type: (list[int], int, int) -> list[locations.Difference]
     """Return the ports that only one of the servers keeps on the loopback interface."""
     running = locations.listeners(running_pid)
     new = locations.listeners(new_pid)

@@ -19,6 +19,7 @@ __metaclass__ = type
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, name_list
 from .._host import files
 from .._host.binding import Binding
@@ -31,7 +32,6 @@ from .._runtime.engine import (
     image_of,
 )
 from .._runtime.launcher import ENDING, script
-from .._typing import Any, Dict, List  # noqa: F401
 from .._version_rules.influxdb import LAST_32_BIT_VERSION
 from . import entry_test, ownership, plain, revisions, start_variables
 from .definitions import definition_of
@@ -50,7 +50,7 @@ def _record_path(directory, name, version):
 
 
 def unsaved_bytes(selection, image, version):
-    # type: (Dict[str, Any], Dict[str, Any], str) -> int
+    # type: (dict[str, t.Any], dict[str, t.Any], str) -> int
     """Return the space that staging needs for the running image."""
     if "target_revision" in selection:
         version = revisions.label(version, selection["revision"])
@@ -59,7 +59,7 @@ def unsaved_bytes(selection, image, version):
 
 
 def stage(container, options, check_mode):
-    # type: (Any, Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (t.Any, dict[str, t.Any], bool) -> dict[str, t.Any]
     """Stage the option image or, without it, the version that a rollback needs. Return the result of node_package."""
     change = revisions.of_change(options["backup_id"] or "")
     revision = change.new if options["image"] else change.old
@@ -116,7 +116,7 @@ def _is_running(container, version, revision):
 
 
 def _test_start(container, record, earlier, path):
-    # type: (Container, Dict[str, Any], Dict[str, Any], str) -> Dict[str, Any]
+    # type: (Container, dict[str, t.Any], dict[str, t.Any], str) -> dict[str, t.Any]
     """Test the start of a new image, and return the results. The record gets the account that its server really has."""
     if earlier.get("id") == record["id"] and not container.server():  # the interrupted run has tested it
         record["account"] = earlier["account"]
@@ -129,16 +129,16 @@ def _test_start(container, record, earlier, path):
 
 
 def _digests(image):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """Return an image's digests in registries, and then its id. An image that was loaded from a file has only that."""
     digests = [parse(name).digest for name in image.get("RepoDigests") or ()]
     return digests + ["sha256:" + image["Id"].rpartition(":")[2]]
 
 
 def _obtain(engine, source, revision):
-    # type: (Engine, str, str) -> Dict[str, Any]
+    # type: (Engine, str, str) -> dict[str, t.Any]
     """Pull an image, and describe it. If the pull fails, one on the node serves. revision: the planned one, or ""."""
-    image = {}  # type: Dict[str, Any]
+    image = {}  # type: dict[str, t.Any]
     if revision:  # detection has pulled it
         image = engine.inspect("image", source)
     cause = "it is not on the node"
@@ -154,7 +154,7 @@ def _obtain(engine, source, revision):
 
 
 def _record_of_new_image(container, requested, version, revision):
-    # type: (Container, str, str, str) -> Dict[str, Any]
+    # type: (Container, str, str, str) -> dict[str, t.Any]
     """Return the record of a new image, once it is on the node and the definition can take it."""
     definition = definition_of(container)
     described, running_image = container.described()
@@ -180,7 +180,7 @@ def _record_of_new_image(container, requested, version, revision):
 
 
 def _require_ini_files(container, image, source):
-    # type: (Container, Dict[str, Any], str) -> None
+    # type: (Container, dict[str, t.Any], str) -> None
     """Raise FleetError if an image lacks an ini file that the container has without a mount."""
     # CouchDB would start without a file that was built into the old image.
     needed = [path for path in view.copies(container.layout.root) if path.endswith(".ini")]
@@ -194,7 +194,7 @@ def _require_ini_files(container, image, source):
 
 
 def _declared_account(container, image, running_image):
-    # type: (Container, Dict[str, Any], Dict[str, Any]) -> List[int]
+    # type: (Container, dict[str, t.Any], dict[str, t.Any]) -> list[int]
     """Return the [uid, gid] that a container of an image is to have, or the server's if the image does not decide it.
 
     An entry point that starts as root may choose another account, which the test start shows.
@@ -211,7 +211,7 @@ def _declared_account(container, image, running_image):
 
 
 def _save_running_image(container, archive, earlier):
-    # type: (Container, str, Dict[str, Any]) -> Dict[str, Any]
+    # type: (Container, str, dict[str, t.Any]) -> dict[str, t.Any]
     """Save the container and its image, and return the image's record. An archive of the same image stays."""
     save_container(container)
     described, image = container.described()
@@ -236,7 +236,7 @@ def _save_running_image(container, archive, earlier):
 
 
 def write_archive(engine, image, archive):
-    # type: (Engine, Dict[str, Any], str) -> None
+    # type: (Engine, dict[str, t.Any], str) -> None
     """Save an image to a file, which gets its name only once it is complete and on disk."""
     require_disk_space(os.path.dirname(archive), image["Size"])
     files.discard_new(archive)

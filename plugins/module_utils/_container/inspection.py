@@ -11,6 +11,7 @@ __metaclass__ = type
 import os
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import files
 from .._host.binding import Binding
@@ -27,7 +28,6 @@ from .._runtime.engine import (
     pid_of,
 )
 from .._runtime.launcher import ImageLauncher
-from .._typing import Any, Dict, List, Set  # noqa: F401
 from . import addresses, comparison, discovery, losses, mounts, revisions, start_variables, surroundings, unit
 from .compose_project import CONFIG_HASH
 from .definition import Definition  # noqa: F401
@@ -39,7 +39,7 @@ from .reference import parse
 
 
 def inspect(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Find and describe a server's container. The result's selection directs the other modules to it."""
     if os.geteuid() != 0:
         raise FleetError("The module does not run as root, and cannot inspect containers", remedy="set become: true")
@@ -75,7 +75,7 @@ def inspect(params, check_mode):
 
 
 def _load_if_pruned(container, image):
-    # type: (Container, Dict[str, Any]) -> None
+    # type: (Container, dict[str, t.Any]) -> None
     """Load the saved images if a stopped server's image is gone. A prune removes it while it has no container."""
     if container.server() or container.engine.inspect("image", image["Id"]):
         return
@@ -85,7 +85,7 @@ def _load_if_pruned(container, image):
 
 
 def _add_surroundings(container, described, others, result):
-    # type: (Container, Dict[str, Any], List[Dict[str, Any]], Dict[str, Any]) -> None
+    # type: (Container, dict[str, t.Any], list[dict[str, t.Any]], dict[str, t.Any]) -> None
     """Add what a new container means for its neighbors and clients, and who else updates it."""
     engine = container.engine
     selection = container.selection
@@ -98,7 +98,7 @@ def _add_surroundings(container, described, others, result):
 
 
 def _select(engine, described, program, state_dir):
-    # type: (Engine, Dict[str, Any], str, str) -> Container
+    # type: (Engine, dict[str, t.Any], str, str) -> Container
     """Return the runtime of a container. Raises FleetError if its server is down and nothing was saved about it."""
     name = name_of(described)
     binding = Binding(state_dir, product_of(program))
@@ -131,7 +131,7 @@ def _select(engine, described, program, state_dir):
 
 
 def _starting_unit(described, bound):
-    # type: (Dict[str, Any], Dict[str, Any]) -> str
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> str
     """Return the unit that starts a container, or "". None is searched for a container of Compose."""
     if CONFIG_HASH not in labels(described):
         unit_name = unit.find(described)
@@ -144,7 +144,7 @@ def _starting_unit(described, bound):
 
 
 def _add_definition(container, params, result):
-    # type: (Container, Dict[str, Any], Dict[str, Any]) -> None
+    # type: (Container, dict[str, t.Any], dict[str, t.Any]) -> None
     """Add what the definition names and would create, or the obstacle that prevents knowing it."""
     result.update(obstacle="", reference="", edits=[], image_variables=[])
     result.update(pending=[], pending_others=[], pending_defaults=[], pending_variables=[], not_compared="")
@@ -155,7 +155,7 @@ def _add_definition(container, params, result):
 
 
 def _read_definition(container, params, result):
-    # type: (Container, Dict[str, Any], Dict[str, Any]) -> None
+    # type: (Container, dict[str, t.Any], dict[str, t.Any]) -> None
     """Add what the definition names and, with the option survey, what it would create. Raises FleetError."""
     definition = definition_of(container)
     reference = definition.reference()
@@ -177,16 +177,16 @@ def _read_definition(container, params, result):
 
 
 def _add_differences(definition, differences, result):
-    # type: (Definition, comparison.Differences, Dict[str, Any]) -> None
+    # type: (Definition, comparison.Differences, dict[str, t.Any]) -> None
     """Add the differences by their weight, and the variables that may be behind them."""
     names = differences.vital + differences.acceptable
-    variables = {}  # type: Dict[str, List[str]]
+    variables = {}  # type: dict[str, list[str]]
     if names:  # it calls Compose once for each variable
         variables = definition.variables_behind(names)
     result["pending"] = differences.texts(differences.vital, variables)
     result["pending_others"] = differences.texts(differences.acceptable, variables)
     result["pending_defaults"] = differences.harmless
-    all_variables = set()  # type: Set[str]
+    all_variables = set()  # type: set[str]
     for variables_of_setting in variables.values():
         all_variables.update(variables_of_setting)
     result["pending_variables"] = sorted(all_variables)

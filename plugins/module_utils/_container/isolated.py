@@ -26,6 +26,7 @@ import uuid
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import files, links, procfs
 from .._host.command import (
@@ -54,7 +55,6 @@ from .._runtime.layout import (
     Layout,  # noqa: F401
     is_below,
 )
-from .._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from .compose_project import CONFIG_HASH, Project
 from .definitions import definition_of
 from .plain import own_config, recorded_own_names
@@ -73,7 +73,7 @@ HOST_NAME = re.compile(r"[A-Za-z0-9][\w.-]*\Z")
 
 @contextlib.contextmanager
 def started(container, image, account, directory):
-    # type: (Container, Dict[str, Any], List[int], str) -> Iterator[Isolated]
+    # type: (Container, dict[str, t.Any], list[int], str) -> t.Iterator[Isolated]
     """Yield a temporary container of an image. account: the data's future owner. directory: for the copies."""
     files.remove_entry(directory)
     make_dir(directory)
@@ -91,7 +91,7 @@ class Isolated(object):
     """The temporary container. It ends with close(), or with this process."""
 
     def __init__(self, container, image, volumes, output):
-        # type: (Container, Dict[str, Any], List[str], Any) -> None
+        # type: (Container, dict[str, t.Any], list[str], t.Any) -> None
         self._engine = container.engine
         self._program = container.selection["program"]
         self._output = output
@@ -114,7 +114,7 @@ class Isolated(object):
         return self._process.poll() is not None
 
     def servers(self):
-        # type: () -> List[int]
+        # type: () -> list[int]
         """Return the processes of the server's program. An entry point may run several, one after another."""
         if self._namespace in (None, namespace("self")):  # the container has not started
             return []
@@ -129,7 +129,7 @@ class Isolated(object):
         return str(self._engine.mask(error_line(lines) or last_line))
 
     def run_beside(self, pid, argv, environ):
-        # type: (int, List[str], Dict[str, str]) -> Result
+        # type: (int, list[str], dict[str, str]) -> Result
         """Run a command as a server's user, with only these variables."""
         user = "{0}:{1}".format(*procfs.account_of(pid))
         shell = ["env", "-i", "PATH=" + environ.get("PATH", os.defpath), "sh"]
@@ -138,7 +138,7 @@ class Isolated(object):
         return command_result(self._engine, result)
 
     def run_check(self, argv, seconds):
-        # type: (List[str], float) -> Result
+        # type: (list[str], float) -> Result
         """Run a command like a health check: with the container's user and variables, and not the server's."""
         command = self._engine.command(["exec", "--interactive", self._name, "sh"])
         text = ANNOUNCE + script(["env"] + argv, self._environ)
@@ -162,7 +162,7 @@ def command_result(engine, result):
 
 
 def _own_settings(container, image):
-    # type: (Container, Dict[str, Any]) -> Dict[str, Any]
+    # type: (Container, dict[str, t.Any]) -> dict[str, t.Any]
     """Return the Config that a container of an image would have, without that image's defaults."""
     described, running_image = container.described()
     definition = definition_of(container)
@@ -178,7 +178,7 @@ def _own_settings(container, image):
 
 
 def _supplied_files(container):
-    # type: (Container) -> List[str]
+    # type: (Container) -> list[str]
     """Return volumes for the files that a container gets without a mount: secrets, and Compose's configs."""
     root = container.layout.root
     configs = _config_targets(container)
@@ -187,7 +187,7 @@ def _supplied_files(container):
 
 
 def _config_targets(container):
-    # type: (Container) -> List[str]
+    # type: (Container) -> list[str]
     """Return the paths at which Compose gives a container its configs; none if Compose has not made it."""
     described = container.described().container
     if CONFIG_HASH not in labels(described):
@@ -202,7 +202,7 @@ def _config_targets(container):
 
 
 def own_variables(described, own, server_environ):
-    # type: (Dict[str, Any], Dict[str, Any], Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, t.Any], dict[str, t.Any], dict[str, str]) -> dict[str, str]
     """Return the variables that a successor gets from the container's settings. own: these, as a Config."""
     environ = variables({"Config": own})
     if "CreateCommand" in described["Config"]:
@@ -217,7 +217,7 @@ def own_variables(described, own, server_environ):
 
 
 def _entry_command(own, image):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> list[str]
     """Return the entry point and the command: the container's own, or else the image's."""
     config = dict(image["Config"], **own)
     entry_point = config.get("Entrypoint") or []
@@ -227,7 +227,7 @@ def _entry_command(own, image):
 
 
 def options(described, own, volumes):
-    # type: (Dict[str, Any], Dict[str, Any], List[str]) -> List[str]
+    # type: (dict[str, t.Any], dict[str, t.Any], list[str]) -> list[str]
     """Return the engine's options for a container like the described one. own: its Config without image defaults."""
     host_config = described["HostConfig"]
     # The server may bind to one of the container's addresses or names, and a health check may use such a name.
@@ -261,7 +261,7 @@ def options(described, own, volumes):
 
 
 def _names(described):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """Return the names under which a container finds itself."""
     names = {name_of(described), described["Config"].get("Hostname") or ""}
     for endpoint in networks_of(described).values():
@@ -270,7 +270,7 @@ def _names(described):
 
 
 def _temporary_mounts(host_config):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """Return the values for --tmpfs, from both ways to request such a mount."""
     values = []
     for path, flags in sorted((host_config.get("Tmpfs") or {}).items()):
@@ -282,13 +282,13 @@ def _temporary_mounts(host_config):
 
 
 def copy_mounts(layout, directory, old_account, new_account):
-    # type: (Layout, str, List[int], List[int]) -> List[str]
+    # type: (Layout, str, list[int], list[int]) -> list[str]
     """Copy the metadata of the writable mounts into a directory, and return the volumes for all mounts.
 
     A source that is mounted twice gets one copy. What is not copied is read-only. Sockets and devices are left out.
     """
     volumes = []
-    copies = {}  # type: Dict[str, Optional[str]]
+    copies = {}  # type: dict[str, t.Optional[str]]
     for mount in layout.mounts:
         source = mount["source"]
         if not (os.path.isfile(source) or os.path.isdir(source)):
@@ -308,7 +308,7 @@ def copy_mounts(layout, directory, old_account, new_account):
 
 
 def _copy_metadata(source, copy):
-    # type: (str, str) -> Optional[str]
+    # type: (str, str) -> t.Optional[str]
     """Copy a mount's metadata, and return the copy; None if the source is a large file."""
     for path in itertools.islice(_metadata(source), MOST_ENTRIES):
         _copy(path, copy + path[len(source) :])
@@ -316,7 +316,7 @@ def _copy_metadata(source, copy):
 
 
 def _metadata(top):
-    # type: (str) -> Iterator[str]
+    # type: (str) -> t.Iterator[str]
     """Yield the upper directories and their files, parents first, without the data and what we have put there."""
     queue = collections.deque([(top, 0)])
     while queue:

@@ -19,13 +19,13 @@ import collections
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import procfs
 from .._runtime import view
 from .._runtime.container import DEFAULT_CONFIG
 from .._runtime.layout import Layout  # noqa: F401
 from .._runtime.successor import Start
-from .._typing import Any, Callable, Dict, List  # noqa: F401
 
 PathSetting = collections.namedtuple("PathSetting", ["label", "section", "key", "variable"])
 """A setting of InfluxDB that names a path."""
@@ -59,11 +59,11 @@ Difference = collections.namedtuple("Difference", ["what", "running", "new", "va
 
 
 def listeners(pid):
-    # type: (int) -> Dict[int, bool]
+    # type: (int) -> dict[int, bool]
     """Return the TCP ports on which a process listens, and for each whether other hosts can connect."""
     descriptors = procfs.try_inspect(pid, "fd", procfs.descriptors) or {}
     own_sockets = set(descriptors.values())
-    is_open = {}  # type: Dict[int, bool]
+    is_open = {}  # type: dict[int, bool]
     for table in ("tcp", "tcp6"):
         sockets = procfs.sockets(procfs.read_text("/proc/{0}/net/{1}".format(pid, table)))
         for name, (address, port) in sockets.items():
@@ -73,7 +73,7 @@ def listeners(pid):
 
 
 def query(package, pid, run):
-    # type: (str, int, Callable[[List[str], Dict[str, str]], Any]) -> Locations
+    # type: (str, int, t.Callable[[list[str], dict[str, str]], t.Any]) -> Locations
     """Describe a server, or raise FleetError. run(argv, environ) runs a command beside it, as its user."""
     try:
         environ = procfs.inspect(pid, "environ", procfs.variables)
@@ -105,7 +105,7 @@ def _resolved(pid, start, path):
 
 
 def _config_candidates(package, start):
-    # type: (str, Start) -> List[str]
+    # type: (str, Start) -> list[str]
     """Return the files of which InfluxDB reads the first that exists."""
     from_variable = start.environ.get(CONFIG_VARIABLES[package], "")
     if package == "influxdb2":  # it names a file or a directory, by default the working directory
@@ -126,7 +126,7 @@ def _config_file(package, pid, start):
 
 
 def _query_influxdb(package, pid, start, run):
-    # type: (str, int, Start, Callable[[List[str], Dict[str, str]], Any]) -> Locations
+    # type: (str, int, Start, t.Callable[[list[str], dict[str, str]], t.Any]) -> Locations
     """Let influxd print its settings with the server's configuration and variables. The server's flags come first."""
     start = start._replace(config=_config_file(package, pid, start))
     if package == "influxdb2":
@@ -187,7 +187,7 @@ def _query_couchdb(pid, start):
 
 
 def _couch_ini_arguments(args):
-    # type: (List[str]) -> List[str]
+    # type: (list[str]) -> list[str]
     """Return the words between -couch_ini and the next flag."""
     if "-couch_ini" not in args:
         return []
@@ -200,7 +200,7 @@ def _couch_ini_arguments(args):
 
 
 def differences(package, layout, running, new):
-    # type: (str, Layout, Locations, Locations) -> List[Difference]
+    # type: (str, Layout, Locations, Locations) -> list[Difference]
     """Return the data and mounted configuration that a new server would look for elsewhere, and another node name."""
     # Host paths are compared, because one directory of the host can be mounted at two paths.
     variables = {setting.label: setting.variable for setting in PATH_SETTINGS.get(package, ())}

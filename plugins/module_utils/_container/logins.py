@@ -21,7 +21,6 @@ from .._host.command import (
     Result,  # noqa: F401
 )
 from .._runtime.engine import Engine  # noqa: F401
-from .._typing import Dict, List  # noqa: F401
 
 PODMAN_FILE = "containers/auth.json"
 ROOT_RUNTIME_DIR = "/run/user/0"
@@ -43,7 +42,7 @@ def pull(engine, reference):
 
 
 def other_logins(engine_name, environ, root_home):
-    # type: (str, Dict[str, str], str) -> List[Dict[str, str]]
+    # type: (str, dict[str, str], str) -> list[dict[str, str]]
     """Return, for each file of root's that the engine does not read by default, the variable that selects it."""
     has_other_home = environ.get("HOME", root_home) != root_home
     docker_config = os.path.join(root_home, ".docker")
@@ -56,7 +55,7 @@ def other_logins(engine_name, environ, root_home):
     paths = [os.path.join(directory, PODMAN_FILE) for directory in directories if directory]
     if has_other_home:
         paths += [os.path.join(root_home, ".config", PODMAN_FILE), os.path.join(docker_config, "config.json")]
-    logins = []  # type: List[Dict[str, str]]
+    logins = []  # type: list[dict[str, str]]
     for path in paths:
         login = {"REGISTRY_AUTH_FILE": path}
         if login not in logins and _is_roots(path):

@@ -14,6 +14,7 @@ __metaclass__ = type
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs
 from .._host.store import make_dir
 from .._runtime import view
@@ -22,21 +23,20 @@ from .._runtime.description import SHORT_ID
 from .._runtime.engine import variables
 from .._runtime.launcher import script
 from .._runtime.layout import is_below
-from .._typing import Any, Dict, List, Set  # noqa: F401
 from .products import run_in_image
 
 COOKIE = "/opt/couchdb/.erlang.cookie"
 
 
 def edited_files(container, described, image):
-    # type: (Container, Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (Container, dict[str, t.Any], dict[str, t.Any]) -> list[str]
     """Return the configuration files that were edited inside the container. Secrets are not compared."""
     touched = {line[len("C ") :] for line in _file_changes(container)}
     return _differing(container, described, image, container.layout.root, touched)
 
 
 def copy_edited_files(container, root):
-    # type: (Container, str) -> List[str]
+    # type: (Container, str) -> list[str]
     """Copy the touched configuration files below root, and return the edited ones. The container need not run."""
     described, image = container.described()
     changes = {line[len("C ") :]: line[0] for line in _file_changes(container)}
@@ -55,7 +55,7 @@ def copy_edited_files(container, root):
 
 
 def _differing(container, described, image, root, touched):
-    # type: (Container, Dict[str, Any], Dict[str, Any], str, Set[str]) -> List[str]
+    # type: (Container, dict[str, t.Any], dict[str, t.Any], str, set[str]) -> list[str]
     """Return the touched files whose copies below root differ from the image's."""
     edited = []
     for path in sorted(touched.intersection(view.copies(root))):
@@ -69,20 +69,20 @@ def _differing(container, described, image, root, touched):
 
 
 def _file_changes(container):
-    # type: (Container) -> List[str]
+    # type: (Container) -> list[str]
     """Return a line for each path that the container has touched: A, C or D (added, changed, deleted) and the path."""
     return container.engine.call(["container", "diff", container.name]).splitlines()
 
 
 def _significant_lines(text, described):
-    # type: (str, Dict[str, Any]) -> List[str]
+    # type: (str, dict[str, t.Any]) -> list[str]
     """Return a file's lines without empty ones, and without the node name that CouchDB's entry point adds."""
     node_name_line = "-name couchdb@" + variables(described).get("NODENAME", "")
     return [line for line in text.splitlines() if line not in (node_name_line, "")]
 
 
 def erlang_identity(container, described):
-    # type: (Container, Dict[str, Any]) -> Dict[str, bool]
+    # type: (Container, dict[str, t.Any]) -> dict[str, bool]
     """Return whether a new container would give CouchDB another node name, and another cookie."""
     args = container.invocation()["args"]
     node_name = re.search(r" -s?name (\S+)", " ".join(args))
@@ -94,7 +94,7 @@ def erlang_identity(container, described):
 
 
 def _has_generated_cookie(container, described, args):
-    # type: (Container, Dict[str, Any], List[str]) -> bool
+    # type: (Container, dict[str, t.Any], list[str]) -> bool
     """Return whether the Erlang cookie exists only as a file that was added to the container."""
     if "-setcookie" in args or "COUCHDB_ERLANG_COOKIE" in variables(described):
         return False

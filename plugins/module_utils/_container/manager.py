@@ -10,13 +10,13 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host.command import run_command
 from .._host.store import read_json
 from .._packages.conffiles import NoConffiles
 from .._packages.lock import PackageLock
 from .._packages.package_manager import Fields, Installed
 from .._runtime.container import Container  # noqa: F401
-from .._typing import Any, Dict, List, Optional  # noqa: F401
 from . import images, pinning, revisions
 from .definition import Definition  # noqa: F401
 from .definitions import definition_of
@@ -42,7 +42,7 @@ class ImageManager(object):
         self._revisions = revisions.of_change(change_id)
         self._new_path = new_path
         self._old_path = old_path
-        self._definition = None  # type: Optional[Definition]
+        self._definition = None  # type: t.Optional[Definition]
         self._last_installed = ""
         self.lock = PackageLock()
 
@@ -108,7 +108,7 @@ class ImageManager(object):
                 self.install(path)
 
     def _is_pinned(self, path, record):
-        # type: (str, Dict[str, Any]) -> bool
+        # type: (str, dict[str, t.Any]) -> bool
         """Return whether the definition names a staged image as install() would, or as safely."""
         if self.definition.image().get("Id") != record["id"]:
             return False
@@ -136,5 +136,5 @@ class ImageManager(object):
         """Do nothing: an image has no files on the host."""
 
     def remove(self, names):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """Do nothing: an image displaces no package."""

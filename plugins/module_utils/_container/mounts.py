@@ -18,6 +18,7 @@ __metaclass__ = type
 import os
 import stat
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs
 from .._runtime import view
 from .._runtime.engine import (
@@ -27,14 +28,13 @@ from .._runtime.engine import (
     pid_of,
 )
 from .._runtime.layout import is_below
-from .._typing import Any, Dict, List  # noqa: F401
 
 VOLATILE = ("tmpfs", "ramfs")
 REMOTE = ("nfs", "nfs4", "cifs", "smb3", "ceph", "9p", "fuse.sshfs", "fuse.glusterfs", "fuse.s3fs", "fuse.rclone")
 
 
 def describe(engine, container):
-    # type: (Engine, Dict[str, Any]) -> List[Dict[str, Any]]
+    # type: (Engine, dict[str, t.Any]) -> list[dict[str, t.Any]]
     """Return the volumes and bind mounts of a container, sorted by target.
 
     Each has source, target, is_writable, is_anonymous, outside (the path beside which snapshots may go) and problem (or "").
@@ -48,8 +48,8 @@ def describe(engine, container):
 
 
 def _describe_mount(engine, container, mount, file_systems):
-    # type: (Engine, Dict[str, Any], Dict[str, Any], Dict[str, str]) -> Dict[str, Any]
-    volume = {}  # type: Dict[str, Any]
+    # type: (Engine, dict[str, t.Any], dict[str, t.Any], dict[str, str]) -> dict[str, t.Any]
+    volume = {}  # type: dict[str, t.Any]
     if mount["Type"] == "volume":
         volume = engine.inspect("volume", mount["Name"])
     options = volume.get("Options") or {}
@@ -82,7 +82,7 @@ def _describe_mount(engine, container, mount, file_systems):
 
 
 def _file_system_of(path, file_systems):
-    # type: (str, Dict[str, str]) -> str
+    # type: (str, dict[str, str]) -> str
     """Return the type of the file system that has a path. file_systems: the types by mount point."""
     mount_points = [point for point in file_systems if is_below(path, point)]
     return file_systems[max(mount_points, key=len)]
@@ -101,7 +101,7 @@ def _was_replaced(source, target, pid):
 
 
 def _subpath(container, mount):
-    # type: (Dict[str, Any], Dict[str, Any]) -> str
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> str
     """Return the relative path of the part of a volume that is mounted, or "" for all of it."""
     if mount.get("SubPath"):
         return str(mount["SubPath"]).lstrip("/")
@@ -113,7 +113,7 @@ def _subpath(container, mount):
 
 
 def _storage_problem(mount, volume_type, file_system):
-    # type: (Dict[str, Any], str, str) -> str
+    # type: (dict[str, t.Any], str, str) -> str
     """Return why a kind of mount cannot hold data, or "". volume_type: a volume's option type, such as nfs."""
     if ANONYMOUS.match(mount.get("Name", "")):
         problem = "the anonymous volume {0}, which a stop can delete and a new container does not get"

@@ -19,10 +19,10 @@ __metaclass__ = type
 import os
 import stat
 
+from .. import _annotations as t  # noqa: F401
 from .._host import links
 from .._host.store import read_json, write_json
 from .._runtime.layout import Layout  # noqa: F401
-from .._typing import Iterator, List  # noqa: F401
 
 FIRST_LOGIN_UID = 1000
 """From this uid on, a user is a person and not a service."""
@@ -32,13 +32,13 @@ class Ownership(object):
     """directories: the server's, as host paths inside mounts. record: the path of the record."""
 
     def __init__(self, layout, directories, record):
-        # type: (Layout, List[str], str) -> None
+        # type: (Layout, list[str], str) -> None
         self._layout = layout
         self._directories = [directory for directory in directories if os.path.isdir(directory)]
         self._record = record
 
     def prepare(self, old, new):
-        # type: (List[int], List[int]) -> None
+        # type: (list[int], list[int]) -> None
         """Try to write the record while the server still runs, so that this is no downtime."""
         try:
             self._write_record(old, new)
@@ -46,7 +46,7 @@ class Ownership(object):
             return
 
     def give(self, old, new):
-        # type: (List[int], List[int]) -> None
+        # type: (list[int], list[int]) -> None
         """Give the new account the directories, all that is in them, and the parents that the server needs."""
         self._write_record(old, new)
         if not os.path.exists(self._record):
@@ -67,7 +67,7 @@ class Ownership(object):
                 os.lchown(path, *former)
 
     def _write_record(self, old, new):
-        # type: (List[int], List[int]) -> None
+        # type: (list[int], list[int]) -> None
         """Write the record, unless it exists or no owner has to change."""
         if os.path.exists(self._record) or old == new or _is_root(new):
             return
@@ -79,7 +79,7 @@ class Ownership(object):
         write_json(self._record, {"old": old, "new": new, "others": others}, durable=True)
 
     def _paths(self, all_parents):
-        # type: (bool) -> Iterator[str]
+        # type: (bool) -> t.Iterator[str]
         """Yield each directory's parents in its mount, and then its whole tree as paths that no link can redirect."""
         for directory in self._directories:
             for parent in self._parents(directory):
@@ -90,7 +90,7 @@ class Ownership(object):
                     yield path
 
     def _parents(self, directory):
-        # type: (str) -> Iterator[str]
+        # type: (str) -> t.Iterator[str]
         """Yield the parents of a directory, up to and including the source of its mount."""
         top = self._layout.mount_of(directory)["source"]
         parent = directory
@@ -118,7 +118,7 @@ def _lasting_path(path):
 
 
 def unwritable(layout, old, new):
-    # type: (Layout, List[int], List[int]) -> List[str]
+    # type: (Layout, list[int], list[int]) -> list[str]
     """Return the directories that the old account can write to and the new one cannot, among the mounts for data."""
     paths = []
     for mount in layout.mounts:
@@ -131,7 +131,7 @@ def unwritable(layout, old, new):
 
 
 def _can_write(account, path):
-    # type: (List[int], str) -> bool
+    # type: (list[int], str) -> bool
     """Return whether a path's mode lets an account write. Further groups and ACLs are not considered."""
     if _is_root(account):
         return True
@@ -147,12 +147,12 @@ def _can_write(account, path):
 
 
 def _is_root(account):
-    # type: (List[int]) -> bool
+    # type: (list[int]) -> bool
     uid, _gid = account
     return uid == 0
 
 
 def _owner(path):
-    # type: (str) -> List[int]
+    # type: (str) -> list[int]
     info = os.lstat(path)
     return [info.st_uid, info.st_gid]

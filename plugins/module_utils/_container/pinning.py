@@ -20,9 +20,9 @@ __metaclass__ = type
 
 import posixpath
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._runtime.engine import Engine  # noqa: F401
-from .._typing import Any, Dict, List  # noqa: F401
 from . import logins
 from .definition import Definition  # noqa: F401
 from .products import PRODUCTS
@@ -30,7 +30,7 @@ from .reference import Reference, parse
 
 
 def for_upgrade(engine, record):
-    # type: (Engine, Dict[str, Any]) -> str
+    # type: (Engine, dict[str, t.Any]) -> str
     """Return the staged reference if it still names its image, or else a tag that the image gets now."""
     wanted = parse(record["reference"])
     if _names_image(engine, wanted, record):
@@ -42,7 +42,7 @@ def for_upgrade(engine, record):
 
 
 def for_rollback(definition, record):
-    # type: (Definition, Dict[str, Any]) -> str
+    # type: (Definition, dict[str, t.Any]) -> str
     """Return a reference to the former image that the next pull cannot move."""
     engine = definition.engine
     former = parse(record["reference"])
@@ -65,7 +65,7 @@ def for_rollback(definition, record):
 
 
 def offline_reference(engine, record):
-    # type: (Engine, Dict[str, Any]) -> str
+    # type: (Engine, dict[str, t.Any]) -> str
     """Return the reference for a restore, which asks no registry. A loaded image has lost its digest."""
     former = parse(record["reference"])
     if former.digest and _names_image(engine, former, record, may_pull=False):
@@ -74,14 +74,14 @@ def offline_reference(engine, record):
 
 
 def for_restore(engine, record):
-    # type: (Engine, Dict[str, Any]) -> str
+    # type: (Engine, dict[str, t.Any]) -> str
     """Return offline_reference(), and make it name the image."""
     reference = parse(offline_reference(engine, record))
     return str(reference) if reference.digest else _give_tag(engine, reference, record)
 
 
 def _needs_digest(former, record, pulls):
-    # type: (Reference, Dict[str, Any], bool) -> bool
+    # type: (Reference, dict[str, t.Any], bool) -> bool
     """Return whether a rollback should write a digest. pulls: whether the definition pulls at each start."""
     if former.repository.startswith("localhost/"):
         return False
@@ -94,13 +94,13 @@ def _needs_digest(former, record, pulls):
 
 
 def _registry_digests(record):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """Return a record's digests without the last one, which is the image's id."""
     return list(record["digests"][:-1])
 
 
 def _with_version(reference, record):
-    # type: (Reference, Dict[str, Any]) -> Reference
+    # type: (Reference, dict[str, t.Any]) -> Reference
     """Return a reference with a record's full version as its tag, in the same variant and without a digest."""
     tag = record["version"].partition("+")[0]  # without the revision
     if reference.variant:
@@ -109,7 +109,7 @@ def _with_version(reference, record):
 
 
 def _names_image(engine, reference, record, may_pull=True):
-    # type: (Engine, Reference, Dict[str, Any], bool) -> bool
+    # type: (Engine, Reference, dict[str, t.Any], bool) -> bool
     """Return whether a reference names a record's image on this node. A digest that the node lacks is pulled first."""
     image = engine.inspect("image", str(reference))
     if reference.digest and may_pull and not image:
@@ -129,7 +129,7 @@ def _can_write(definition, reference):
 
 
 def _give_tag(engine, reference, record):
-    # type: (Engine, Reference, Dict[str, Any]) -> str
+    # type: (Engine, Reference, dict[str, t.Any]) -> str
     """Give the staged image a reference's tag, and return that without a digest."""
     reference = reference._replace(digest="")
     if not _names_image(engine, reference, record):

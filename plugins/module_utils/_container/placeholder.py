@@ -12,12 +12,12 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host.job import wait_until
 from .._runtime.container import Container
 from .._runtime.engine import labels
 from .._runtime.launcher import MARK
-from .._typing import Any, Dict, List  # noqa: F401
 from .plain import REMOVAL_SECONDS, SUCCESSOR
 
 LABEL = "dbfleet.restore"
@@ -29,19 +29,19 @@ class HeldContainer(Container):
     """A container that may be gone, or replaced by the placeholder. It then counts as its model: see saved()."""
 
     def __init__(self, selection):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         super(HeldContainer, self).__init__(selection)
-        self.model = {}  # type: Dict[str, Any]
+        self.model = {}  # type: dict[str, t.Any]
 
     def inspect(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         described = super(HeldContainer, self).inspect()
         if described and LABEL in labels(described):
             return {}
         return described
 
     def saved(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         return self.model
 
     def is_held(self):
@@ -50,7 +50,7 @@ class HeldContainer(Container):
         return bool(described) and LABEL in labels(described)
 
     def hold(self, image_id, volumes):
-        # type: (str, List[str]) -> None
+        # type: (str, list[str]) -> None
         """Replace the container, whose server must be down, by the placeholder."""
         self._remove(self.name + SUCCESSOR)
         if self.is_held():

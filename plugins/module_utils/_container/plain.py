@@ -15,12 +15,12 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, name_list
 from .._host.job import wait_until
 from .._runtime import description
 from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import has_run_command, image_of, labels, variables
-from .._typing import Any, Dict, List, Sequence  # noqa: F401
 from . import docker_create, podman_create, probe_container
 from .comparison import Forecast
 from .definition import Definition, unsafe
@@ -32,7 +32,7 @@ REMOVAL_SECONDS = 10
 
 
 def own_config(container, image, kept=()):
-    # type: (Dict[str, Any], Dict[str, Any], Sequence[str]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any], t.Sequence[str]) -> dict[str, t.Any]
     """Return a container's Config without what its image and the engine have added.
 
     kept: the names of fields and variables that are known to be its own.
@@ -62,7 +62,7 @@ def own_config(container, image, kept=()):
 
 
 def _comparable(value):
-    # type: (Any) -> Any
+    # type: (t.Any) -> t.Any
     """Return one spelling of a field's value, which is None for all that are empty."""
     if isinstance(value, list):  # Podman 4 shows an entry point as one string
         value = " ".join(str(word) for word in value)
@@ -70,7 +70,7 @@ def _comparable(value):
 
 
 def own_names(container, image):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> list[str]
     """Return the names of a container's own fields and variables, for the record of its image.
 
     The next image may have the same values as defaults, and a rollback must not drop them.
@@ -80,16 +80,16 @@ def own_names(container, image):
 
 
 def recorded_own_names(staged):
-    # type: (List[Dict[str, Any]]) -> List[str]
+    # type: (list[dict[str, t.Any]]) -> list[str]
     """Return the results of own_names() from the records of the staged images."""
-    names = []  # type: List[str]
+    names = []  # type: list[str]
     for record in staged:
         names += record.get("own", ())
     return names
 
 
 def differences(old, old_image, new, new_image):
-    # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any], dict[str, t.Any], dict[str, t.Any], dict[str, t.Any]) -> list[str]
     """Name the settings that a successor has lost, changed or gained, except by its image or the engine's defaults."""
     names = description.differing(
         description.settings(old),
@@ -104,20 +104,20 @@ class Plain(Definition):
     """Its image is that of the successor while one exists. staged: the records of the staged images."""
 
     def __init__(self, container, described, staged):
-        # type: (Container, Dict[str, Any], List[Dict[str, Any]]) -> None
+        # type: (Container, dict[str, t.Any], list[dict[str, t.Any]]) -> None
         super(Plain, self).__init__(container, described)
         self._successor_name = container.name + SUCCESSOR
         self._kept = recorded_own_names(staged)
-        self.new_labels = {}  # type: Dict[str, str]
+        self.new_labels = {}  # type: dict[str, str]
         """Labels that a successor on Docker gets in place of the container's."""
 
     def _successor(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the successor's description, or {} if there is none."""
         return dict(self.engine.inspect("container", self._successor_name))
 
     def _next_to_start(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         return self._successor() or self.container.described().container
 
     def reference(self):
@@ -125,18 +125,18 @@ class Plain(Definition):
         return image_of(self._next_to_start())
 
     def image(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         return dict(self.engine.inspect("image", self._next_to_start()["Image"]))
 
     def edits(self, reference):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return no edits, because there are no files. Raises FleetError if Podman cannot repeat the container."""
         if self.engine.name == "podman" and not has_run_command(self.described):
             raise unsafe("Podman has no run command on record for the container, as after its API or kube play", REMEDY)
         return {}
 
     def forecast(self, running):
-        # type: (Dict[str, Any]) -> Forecast
+        # type: (dict[str, t.Any]) -> Forecast
         """Describe a copy of the container. A difference is no edit that the operator could apply, so it raises."""
         self.edits(image_of(running))
         image = self.container.described().image
@@ -153,7 +153,7 @@ class Plain(Definition):
         self._require_alike(old, old_image, copy, new_image)
 
     def probe(self, model, model_image, image):
-        # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+        # type: (dict[str, t.Any], dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
         """Describe the copy of a container with an image, through a probe container."""
         config = own_config(model, model_image, self._kept)
         name = self.container.name
@@ -168,7 +168,7 @@ class Plain(Definition):
         return described
 
     def _require_alike(self, old, old_image, new, new_image):
-        # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> None
+        # type: (dict[str, t.Any], dict[str, t.Any], dict[str, t.Any], dict[str, t.Any]) -> None
         names = differences(old, old_image, new, new_image)
         if names:
             problem = "A new container would differ from {0} in: {1}".format(self.container.name, name_list(names))
@@ -195,7 +195,7 @@ class Plain(Definition):
         """Do nothing: the successor was compared when it was created."""
 
     def _create(self, model, model_image, name, reference):
-        # type: (Dict[str, Any], Dict[str, Any], str, str) -> None
+        # type: (dict[str, t.Any], dict[str, t.Any], str, str) -> None
         """Create a copy of a container, with a name and an image."""
         config = own_config(model, model_image, self._kept)
         if self.engine.name == "podman":

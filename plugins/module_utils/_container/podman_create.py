@@ -14,6 +14,7 @@ __metaclass__ = type
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._runtime.engine import (
     ANONYMOUS,
     SHORT_ID_LENGTH,
@@ -21,7 +22,6 @@ from .._runtime.engine import (
     networks_of,
     variables,
 )
-from .._typing import Any, Dict, List, Optional  # noqa: F401
 from . import run_options
 from .run_options import Option
 
@@ -30,7 +30,7 @@ DEFAULT_NETWORK = "podman"
 
 
 def command_like(engine, model, config, name, reference):
-    # type: (Engine, Dict[str, Any], Dict[str, Any], str, str) -> run_options.Command
+    # type: (Engine, dict[str, t.Any], dict[str, t.Any], str, str) -> run_options.Command
     """Return the command for a container like model. config: the model's own settings.
 
     Variables and relative paths come from the model, because the recorded command may name files that are gone.
@@ -57,7 +57,7 @@ def command_like(engine, model, config, name, reference):
 
 
 def _own_mounts(engine, model):
-    # type: (Engine, Dict[str, Any]) -> Dict[str, Any]
+    # type: (Engine, dict[str, t.Any]) -> dict[str, t.Any]
     """Return the mounts that do not come from a pod, by their targets."""
     inherited = []
     if model.get("Pod") and model.get("Dependencies"):
@@ -67,7 +67,7 @@ def _own_mounts(engine, model):
 
 
 def _repeated_volume(option, mounts):
-    # type: (Option, Dict[str, Any]) -> Optional[Option]
+    # type: (Option, dict[str, t.Any]) -> t.Optional[Option]
     """Return a recorded --volume with an absolute source; None for an anonymous volume, which is added by its name."""
     parts = option.value.split(":")  # [SOURCE:]TARGET[:OPTIONS]
     target = parts[1] if len(parts) > 1 else parts[0]
@@ -80,7 +80,7 @@ def _repeated_volume(option, mounts):
 
 
 def _variable_options(model, config, recorded):
-    # type: (Dict[str, Any], Dict[str, Any], List[Option]) -> List[Option]
+    # type: (dict[str, t.Any], dict[str, t.Any], list[Option]) -> list[Option]
     """Return an option for each variable that the command names, or that comes neither from the image nor Podman."""
     requested = {value.partition("=")[0] for value in run_options.values(recorded, "env")}
     added_by_podman = {"HOME", "HOSTNAME", "container"}
@@ -103,7 +103,7 @@ def create(engine, command):
 
 
 def later_networks(model, created):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, List[str]]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, list[str]]
     """Return the aliases on each network that model was connected to after its creation.
 
     created: the description of a container from model's command.
@@ -117,7 +117,7 @@ def later_networks(model, created):
 
 
 def connect_later_networks(engine, model, name):
-    # type: (Engine, Dict[str, Any], str) -> None
+    # type: (Engine, dict[str, t.Any], str) -> None
     """Connect a copy of model to the networks that model's command does not name."""
     networks = later_networks(model, engine.inspect("container", name))
     for network, aliases in sorted(networks.items()):

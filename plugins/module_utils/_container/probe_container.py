@@ -21,12 +21,12 @@ import csv
 import json
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host.store import native
 from .._runtime import description, view
 from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import name_of, networks_of, pid_of
 from .._runtime.launcher import MARK
-from .._typing import Any, Callable, Dict, List  # noqa: F401
 from . import docker_api, run_options
 from .docker_create import Request  # noqa: F401
 from .run_options import Option
@@ -44,7 +44,7 @@ Podman starts containers with a restart policy at boot, even if they never ran.
 
 
 def of_request(container, request, image_id):
-    # type: (Container, Request, str) -> Dict[str, Any]
+    # type: (Container, Request, str) -> dict[str, t.Any]
     """Describe the container that a request to the API would give with an image."""
     host_config = dict(request.body.get("HostConfig") or {})
     requested_mounts = host_config.get("Mounts") or []
@@ -75,7 +75,7 @@ def of_request(container, request, image_id):
 
 
 def _as_podman_shows(described, host_config, running):
-    # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> None
+    # type: (dict[str, t.Any], dict[str, t.Any], dict[str, t.Any]) -> None
     """Adapt a description to Podman, which does not show whether its API got a request for a limit, port or address.
 
     host_config: the requested one. running: the container with which the description will be compared.
@@ -102,7 +102,7 @@ def _as_podman_shows(described, host_config, running):
 
 
 def of_command(container, command, image_id, environ, directory):
-    # type: (Container, run_options.Command, str, Dict[str, str], str) -> Dict[str, Any]
+    # type: (Container, run_options.Command, str, dict[str, str], str) -> dict[str, t.Any]
     """Describe the container that a command would give with an image, if it ran with an environment in a directory."""
     options = [Option("label", MARK, is_joined=True)]
     options += [Option("volume", bind, is_joined=True) for bind in _guard_binds(container)]
@@ -134,7 +134,7 @@ def of_command(container, command, image_id, environ, directory):
 
 
 def renamed(described, name):
-    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], str) -> dict[str, t.Any]
     """Return a description as it would be under another name, which also occurs in links."""
     escaped_name = json.dumps(name)[1:-1]  # without the quotes
     text = json.dumps(described).replace(name_of(described), escaped_name)
@@ -142,7 +142,7 @@ def renamed(described, name):
 
 
 def _guard_binds(container):
-    # type: (Container) -> List[str]
+    # type: (Container) -> list[str]
     """Return the bind for GUARD on Podman, and none on Docker."""
     if container.engine.name != "podman":
         return []
@@ -150,7 +150,7 @@ def _guard_binds(container):
 
 
 def _probe(container, create, wanted_name, mounts, labels):
-    # type: (Container, Callable[[str], None], str, List[Dict[str, Any]], Dict[str, str]) -> Dict[str, Any]
+    # type: (Container, t.Callable[[str], None], str, list[dict[str, t.Any]], dict[str, str]) -> dict[str, t.Any]
     """Create a probe container with create(name), and remove it. Describe it with a name, mounts and labels added."""
     engine = container.engine
     name = container.name + ENDING
@@ -172,7 +172,7 @@ def _probe(container, create, wanted_name, mounts, labels):
 
 
 def _mount(kind, source, target, is_read_only, propagation="", subpath=""):
-    # type: (str, str, str, bool, str, str) -> Dict[str, Any]
+    # type: (str, str, str, bool, str, str) -> dict[str, t.Any]
     """Return a mount as inspect shows it."""
     return {
         "Type": kind,
@@ -186,7 +186,7 @@ def _mount(kind, source, target, is_read_only, propagation="", subpath=""):
 
 
 def _mount_of_bind(bind, directory):
-    # type: (str, str) -> Dict[str, Any]
+    # type: (str, str) -> dict[str, t.Any]
     """Return the mount for [SOURCE:]TARGET[:OPTIONS]. A source is a volume's name, or a path from a directory."""
     parts = bind.split(":")
     if len(parts) == 1:
@@ -200,7 +200,7 @@ def _mount_of_bind(bind, directory):
 
 
 def _mount_of_request(mount):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the mount for an entry of a request's Mounts."""
     bind_options = mount.get("BindOptions") or {}
     volume_options = mount.get("VolumeOptions") or {}
@@ -215,7 +215,7 @@ def _mount_of_request(mount):
 
 
 def _mount_of_option(option, directory):
-    # type: (Option, str) -> Dict[str, Any]
+    # type: (Option, str) -> dict[str, t.Any]
     """Return the volume or directory that an option mounts, or {}."""
     if option.name == "volume":
         return _mount_of_bind(option.value, directory)
@@ -225,7 +225,7 @@ def _mount_of_option(option, directory):
 
 
 def _mount_of_fields(text, directory):
-    # type: (str, str) -> Dict[str, Any]
+    # type: (str, str) -> dict[str, t.Any]
     """Return the volume or directory for the value of --mount, or {} for any other type of mount."""
     fields = {}
     for field in next(csv.reader([text])):

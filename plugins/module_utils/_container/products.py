@@ -11,6 +11,7 @@ __metaclass__ = type
 import collections
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host.command import Result  # noqa: F401
 from .._release import number
@@ -19,7 +20,6 @@ from .._runtime.engine import (
     variables,
 )
 from .._runtime.launcher import TEMPORARY
-from .._typing import Any, Dict  # noqa: F401
 from .._version_rules.influxdb import V2_PREFIX
 
 Product = collections.namedtuple("Product", ["name", "port", "configuration", "version_variable", "version_command"])
@@ -53,7 +53,7 @@ def package_name(program, version):
 
 
 def run_in_image(engine, image, script, user=""):
-    # type: (Engine, Dict[str, Any], str, str) -> Result
+    # type: (Engine, dict[str, t.Any], str, str) -> Result
     """Run a shell script in an image, without mounts or network. The user is the image's by default."""
     arguments = TEMPORARY + ["--network=none"]
     if user:
@@ -62,7 +62,7 @@ def run_in_image(engine, image, script, user=""):
 
 
 def version_of(engine, image, program, trust_variable=True):
-    # type: (Engine, Dict[str, Any], str, bool) -> str
+    # type: (Engine, dict[str, t.Any], str, bool) -> str
     """Return the version of an image's server: from its variable if that is trusted, or else by running it.
 
     Raises FleetError if the image does not run the product, or runs InfluxDB Enterprise.
@@ -79,7 +79,7 @@ def version_of(engine, image, program, trust_variable=True):
 
 
 def _printed_version(engine, image, product):
-    # type: (Engine, Dict[str, Any], Product) -> str
+    # type: (Engine, dict[str, t.Any], Product) -> str
     """Return the version that a product's command prints in an image. Raises FleetError if it prints none."""
     result = run_in_image(engine, image, product.version_command)
     printed = _VERSION.search(result.out)

@@ -24,6 +24,7 @@ import shutil
 import tempfile
 import threading
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._runtime import description
 from .._runtime.engine import (
@@ -31,7 +32,6 @@ from .._runtime.engine import (
     Engine,  # noqa: F401
 )
 from .._stdlib import BaseHTTPRequestHandler, ThreadingMixIn, UnixStreamServer, parse_qs, unquote
-from .._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from . import docker_api
 from .docker_api import Response
 from .docker_create import Request
@@ -47,7 +47,7 @@ _SHUTDOWN_POLL_SECONDS = 0.02
 
 
 def _json(status, value):
-    # type: (int, Any) -> Response
+    # type: (int, t.Any) -> Response
     return Response(status, [("Content-Type", "application/json")], json.dumps(value).encode("ascii"))
 
 
@@ -59,15 +59,15 @@ class Recording(object):
     """
 
     def __init__(self, engine, running, hides_running=False):
-        # type: (Engine, Dict[str, Any], bool) -> None
+        # type: (Engine, dict[str, t.Any], bool) -> None
         self._engine = engine
         self._running = running
         self._hides_running = hides_running
-        self._invented = {}  # type: Dict[str, Dict[str, Any]]
+        self._invented = {}  # type: dict[str, dict[str, t.Any]]
         """The networks and volumes that the client believes to have created, by KIND/NAME."""
-        self.requests = []  # type: List[Request]
+        self.requests = []  # type: list[Request]
         """One for each container that the client would create."""
-        self.side_effects = []  # type: List[str]
+        self.side_effects = []  # type: list[str]
         """What the client would do to anything but that container."""
         self.was_used = False
         self.is_complete = False
@@ -91,11 +91,11 @@ class Recording(object):
         return self._record_change(method, kind, rest, content)
 
     def _record_change(self, method, kind, rest, content):
-        # type: (str, str, str, Dict[str, Any]) -> Response
+        # type: (str, str, str, dict[str, t.Any]) -> Response
         """Record a request that is neither a read nor the creation of a container."""
         name, _slash, action = rest.partition("/")
         if kind in ("networks", "volumes") and rest == "create":  # the container shows whether it uses them
-            invented = dict(content, Id=content["Name"], Containers={})  # type: Dict[str, Any]
+            invented = dict(content, Id=content["Name"], Containers={})  # type: dict[str, t.Any]
             self._invented[kind + "/" + content["Name"]] = invented
             return _json(201, invented)
         if kind == "networks" and action:
@@ -127,7 +127,7 @@ class Recording(object):
         return response
 
     def _create(self, name, body, version):
-        # type: (str, Dict[str, Any], str) -> Response
+        # type: (str, dict[str, t.Any], str) -> Response
         """Record the request for a container, under its final name and with the networks that it starts with."""
         # Compose puts the old container's id before the name, and renames the new one once the old one is gone.
         name = re.sub("^/?{0}_".format(self._running["Id"][:SHORT_ID_LENGTH]), "", name)
@@ -143,7 +143,7 @@ class Recording(object):
         return _json(201, {"Id": NEW_ID, "Warnings": []})
 
     def _new_container(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return a minimal description of the container that the client believes to have created."""
         request = self.requests[-1]
         return {
@@ -155,7 +155,7 @@ class Recording(object):
         }
 
     def _connect(self, network, action, content):
-        # type: (str, str, Dict[str, Any]) -> None
+        # type: (str, str, dict[str, t.Any]) -> None
         """Record a connection of the new container. Connecting or disconnecting any other is a side effect."""
         network = self._name_of("networks", network)
         if content.get("Container") != NEW_ID:
@@ -196,12 +196,12 @@ class Recording(object):
 class _Server(ThreadingMixIn, UnixStreamServer):
     daemon_threads = True
     block_on_close = False
-    recording = None  # type: Any
+    recording = None  # type: t.Any
 
 
 class _Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
-    server = None  # type: Any
+    server = None  # type: t.Any
 
     def _serve(self):
         # type: () -> None
@@ -233,13 +233,13 @@ class _Handler(BaseHTTPRequestHandler):
                 return b"".join(chunks)
 
     def log_message(self, *_arguments):
-        # type: (*Any) -> None
+        # type: (*t.Any) -> None
         """Log nothing: a module's error output belongs to Ansible."""
 
 
 @contextlib.contextmanager
 def listening(recording, parent=None):
-    # type: (Recording, Optional[str]) -> Iterator[str]
+    # type: (Recording, t.Optional[str]) -> t.Iterator[str]
     """Yield the DOCKER_HOST of a socket that only root can reach. parent: the directory for it."""
     directory = tempfile.mkdtemp(dir=parent)
     path = os.path.join(directory, "socket")

@@ -16,6 +16,7 @@ __metaclass__ = type
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, name_list
 from .._host import procfs
 from .._host.store import make_dir
@@ -24,7 +25,6 @@ from .._runtime.container import Container, namespace, pids_named
 from .._runtime.engine import image_of, labels, name_of, pid_of
 from .._runtime.launcher import MARK
 from .._runtime.layout import Layout, is_below
-from .._typing import Any, Dict, List  # noqa: F401
 from . import compose, logins, mounts, pinning, plain, start_variables, surroundings, unit
 from .backup import DESCRIPTION, has_network
 from .compose_project import LABEL
@@ -51,26 +51,26 @@ class _Absent(Container):
     """The container as if it were gone, so that its definition is found by a model."""
 
     def __init__(self, selection, model):
-        # type: (Dict[str, Any], Dict[str, Any]) -> None
+        # type: (dict[str, t.Any], dict[str, t.Any]) -> None
         super(_Absent, self).__init__(selection)
         self._model = model
 
     def inspect(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         return {}
 
     def saved(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         return self._model
 
     def staged(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Add the image of the replaced container, whose repository a unit may name."""
         return super(_Absent, self).staged() + [{"reference": name} for name in self._model.get("references", ())]
 
 
 def definition_like(container, model):
-    # type: (Container, Dict[str, Any]) -> Any
+    # type: (Container, dict[str, t.Any]) -> t.Any
     """Return the definition that creates a container like a model. model: as in backup.py."""
     selection = container.selection
     make_dir(container.layout.root)
@@ -82,7 +82,7 @@ def definition_like(container, model):
 
 
 def require_replaceable(container, model, data):
-    # type: (Container, Dict[str, Any], List[str]) -> None
+    # type: (Container, dict[str, t.Any], list[str]) -> None
     """Raise FleetError if removing the present container could do harm, or another one would run on the data."""
     engine = container.engine
     own_names = (container.name, container.name + plain.SUCCESSOR)
@@ -114,7 +114,7 @@ def require_replaceable(container, model, data):
 
 
 def _may_serve(other, container, model):
-    # type: (Dict[str, Any], Container, Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any], Container, dict[str, t.Any]) -> bool
     """Return whether another container has a server, or would start one unasked."""
     namespaces = [namespace(pid) for pid in pids_named(container.selection["program"])]
     if pid_of(other) and namespace(pid_of(other)) in namespaces:
@@ -125,13 +125,13 @@ def _may_serve(other, container, model):
 
 
 def _mounts_any(engine, described, paths):
-    # type: (Any, Dict[str, Any], List[str]) -> bool
+    # type: (t.Any, dict[str, t.Any], list[str]) -> bool
     layout = Layout([mount for mount in mounts.describe(engine, described) if mount["is_writable"]])
     return any(layout.mount_of(path) for path in paths)
 
 
 def require_sources(model, restored):
-    # type: (Dict[str, Any], List[str]) -> None
+    # type: (dict[str, t.Any], list[str]) -> None
     """Raise FleetError if the source of a bind mount is neither on the host nor among the restored paths."""
     for mount in model["container"]["Mounts"]:
         if mount["Type"] != "bind" or os.path.exists(mount["Source"]):
@@ -143,7 +143,7 @@ def require_sources(model, restored):
 
 
 def provide_volumes(engine, model):
-    # type: (Any, Dict[str, Any]) -> None
+    # type: (t.Any, dict[str, t.Any]) -> None
     """Create the missing volumes. With their labels, Compose takes them for its own."""
     for volume in model["volumes"]:
         name = volume["Name"]
@@ -164,7 +164,7 @@ def provide_volumes(engine, model):
 
 
 def _volume_options(volume):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     options = volume.get("Options") or {}
     if volume["Driver"] != "local" or options.get("type", "none") != "none":  # its options can have a password
         problem = "The volume {0} is missing".format(volume["Name"])
@@ -175,7 +175,7 @@ def _volume_options(volume):
 
 
 def require_definition(container, model, record, copies):
-    # type: (Container, Dict[str, Any], Dict[str, Any], str) -> None
+    # type: (Container, dict[str, t.Any], dict[str, t.Any], str) -> None
     """Raise FleetError unless the definition can create the backup's container.
 
     record: that of its image. copies: the directory with the backup's files under their real paths.
@@ -198,12 +198,12 @@ def require_definition(container, model, record, copies):
 
 
 def _take_copies(model):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     return "take the server's settings from the copy of {0} in the backup's files/".format(name_list(model["files"]))
 
 
 def _differences(definition, model, copies):
-    # type: (Any, Dict[str, Any], str) -> List[str]
+    # type: (t.Any, dict[str, t.Any], str) -> list[str]
     """Name the essential settings that have changed since the backup. The image is none."""
     has_image = bool(definition.engine.inspect("image", model["image"]["Id"]))  # a dry run does not load it
     if isinstance(definition, plain.Plain):
@@ -235,7 +235,7 @@ def _differences(definition, model, copies):
 
 
 def _require_networks(definition, model):
-    # type: (Any, Dict[str, Any]) -> None
+    # type: (t.Any, dict[str, t.Any]) -> None
     engine = definition.engine
     for name in definition.needed_networks(sorted(model["networks"])):
         if not has_network(engine, name):
@@ -253,7 +253,7 @@ def _require_networks(definition, model):
 
 
 def _require_registry(definition, reference):
-    # type: (Any, str) -> None
+    # type: (t.Any, str) -> None
     """Raise FleetError if the pull at the unit's start would fail. Without the image, this is only a dry run."""
     engine = definition.engine
     if not engine.inspect("image", definition.described["Image"]):

@@ -20,10 +20,10 @@ import hashlib
 import json
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import image_of
-from .._typing import Any, Dict  # noqa: F401
 from . import logins
 from .definitions import definition_of
 from .reference import NOT_PULLED, parse
@@ -38,7 +38,7 @@ Change = collections.namedtuple("Change", ["old", "new"])
 
 
 def content_digest(image):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return a digest of an image's layers and settings."""
     content = {name: image["Config"].get(name) or None for name in SETTINGS}
     content["layers"] = image["RootFS"]["Layers"]
@@ -46,7 +46,7 @@ def content_digest(image):
 
 
 def revision_of(image):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     return content_digest(image).partition(":")[2][:LENGTH]
 
 
@@ -66,13 +66,13 @@ def label(version, revision):
 
 
 def source_of(reference, described):
-    # type: (str, Dict[str, Any]) -> str
+    # type: (str, dict[str, t.Any]) -> str
     """Return the reference to pull. A short name means the repository that is in use."""
     return str(parse(reference).spelled_like(parse(image_of(described))))
 
 
 def compare(container, image, version, params, check_mode):
-    # type: (Container, Dict[str, Any], str, Dict[str, Any], bool) -> bool
+    # type: (Container, dict[str, t.Any], str, dict[str, t.Any], bool) -> bool
     """Return whether the requested image would replace the container's image of a version. params: node_container's.
 
     Adds revision to the selection and, if the requested image has the same version, target_revision. An image of that
@@ -96,7 +96,7 @@ def compare(container, image, version, params, check_mode):
 
 
 def _target_image(container, requested, running_image, may_pull):
-    # type: (Container, str, Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (Container, str, dict[str, t.Any], bool) -> dict[str, t.Any]
     """Describe the image that a reference names, after a pull if that is allowed; {} if it is not on the node."""
     engine = container.engine
     described = container.described().container
@@ -114,7 +114,7 @@ def _target_image(container, requested, running_image, may_pull):
 
 
 def _defined_image(container):
-    # type: (Container) -> Dict[str, Any]
+    # type: (Container) -> dict[str, t.Any]
     """Return the image of the next start; {} if it is not on the node, or the definition cannot be read."""
     try:
         return dict(definition_of(container).image())

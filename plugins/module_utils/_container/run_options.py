@@ -12,7 +12,6 @@ import collections
 import re
 
 from .._runtime.engine import ENGINE_VARIABLE
-from .._typing import Dict, List, Set, Tuple  # noqa: F401
 from .definition import unsafe
 
 Option = collections.namedtuple("Option", ["name", "value", "is_joined"])
@@ -33,15 +32,15 @@ class _OptionReader(object):
 
     def __init__(self, usage):
         # type: (str) -> None
-        self._long_names = {}  # type: Dict[str, str]
-        self._switches = set()  # type: Set[str]
+        self._long_names = {}  # type: dict[str, str]
+        self._switches = set()  # type: set[str]
         for short_name, name, value_type in _IN_HELP.findall(usage):
             self._long_names[short_name] = name
             if not value_type:
                 self._switches.add(name)
 
     def read_long(self, word, rest):
-        # type: (str, List[str]) -> Option
+        # type: (str, list[str]) -> Option
         """Return the option of --NAME[=VALUE]. One that is no known switch takes a missing value from rest."""
         name, equals, value = word[len("--") :].partition("=")
         if equals:
@@ -51,7 +50,7 @@ class _OptionReader(object):
         return Option(name, rest.pop(0), is_joined=False)
 
     def read_short(self, word, rest):
-        # type: (str, List[str]) -> Option
+        # type: (str, list[str]) -> Option
         """Return the first option of a word such as -e, -eA=1 or -dit. Further ones go back to the front of rest."""
         if word[1:2] not in self._long_names:
             raise unsafe("The engine does not know the container's option " + word[:2], "write its long name")
@@ -69,7 +68,7 @@ class _OptionReader(object):
 
 
 def parse(words, usage):
-    # type: (List[str], str) -> Command
+    # type: (list[str], str) -> Command
     """Split a whole command line. usage: the output of run --help. Raises FleetError for an unknown short option."""
     reader = _OptionReader(usage)
     verb_index = min(words.index(verb) for verb in ("run", "create") if verb in words)
@@ -88,13 +87,13 @@ def parse(words, usage):
 
 
 def values(options, name):
-    # type: (List[Option], str) -> List[str]
+    # type: (list[Option], str) -> list[str]
     """Return the value of each option with a name; "" for a switch."""
     return [option.value or "" for option in options if option.name == name]
 
 
 def written(options):
-    # type: (List[Option]) -> List[str]
+    # type: (list[Option]) -> list[str]
     """Return the words of some options, all with their long names."""
     words = []
     for option in options:
@@ -114,7 +113,7 @@ def with_existing_pod(option):
 
 
 def with_hidden_variables(options):
-    # type: (List[Option]) -> Tuple[List[Option], Dict[str, str]]
+    # type: (list[Option]) -> tuple[list[Option], dict[str, str]]
     """Return the options without the values of --env, and the environment in which the engine finds these."""
     public_options = []
     environ = {}

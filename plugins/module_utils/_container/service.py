@@ -16,6 +16,7 @@ import functools
 import os
 import signal
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import procfs
 from .._host.clean_stop import CleanStop  # noqa: F401
@@ -30,7 +31,6 @@ from .._host.service import EXPECTED_EXIT, STOP_LIMIT, TAIL, State, Systemd, Sys
 from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import pid_of
 from .._runtime.launcher import KILLED
-from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .manager import ImageManager  # noqa: F401
 
 SIGNAL_SECONDS = 3
@@ -45,23 +45,23 @@ class _ContainerService(object):
     """
 
     def __init__(self, name, container, packages, log, prepare):
-        # type: (str, Container, ImageManager, Log, Callable[[], Callable[[], None]]) -> None
-        self._base = super(_ContainerService, self)  # type: Any
+        # type: (str, Container, ImageManager, Log, t.Callable[[], t.Callable[[], None]]) -> None
+        self._base = super(_ContainerService, self)  # type: t.Any
         self._base.__init__(name, lambda argv: launch(argv, log.path), finish)  # type: ignore[misc]  # Sysv or Systemd
         self._container = container
         self._packages = packages
         self._log = log
         self._prepare = prepare
-        self._before_start = lambda: None  # type: Callable[[], None]
+        self._before_start = lambda: None  # type: t.Callable[[], None]
         self.was_killed = False
 
     def files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return no files to protect: no package script runs that could change them."""
         return []
 
     def pids(self, since):
-        # type: (float) -> List[int]
+        # type: (float) -> list[int]
         server = self._container.server()
         if not server:
             return []
@@ -75,13 +75,13 @@ class _ContainerService(object):
         self._base.reload()
 
     def last_lines(self, since):
-        # type: (float) -> List[str]
+        # type: (float) -> list[str]
         """Return an excerpt of the container's output, or else of the service's, with secrets masked."""
         lines = excerpt(self._container.output(since - 1), TAIL) or self._base.last_lines(since)
         return self._masked(lines)
 
     def _masked(self, lines):
-        # type: (List[str]) -> List[str]
+        # type: (list[str]) -> list[str]
         return [self._container.engine.mask(line) for line in lines]
 
     def _container_state(self):
@@ -94,7 +94,7 @@ class _ContainerService(object):
         return State(running=is_running, failed=False, restarting=is_restarting, pid=pid, starting=False)
 
     def _prepare_stop(self):
-        # type: () -> Callable[..., None]
+        # type: () -> t.Callable[..., None]
         """Compare the definition with the container, and return the function that stops it."""
         raise NotImplementedError
 
@@ -104,7 +104,7 @@ class _ContainerService(object):
         stop()
 
     def prepare_clean_stop(self, clean_stop):
-        # type: (CleanStop) -> Callable[[], None]
+        # type: (CleanStop) -> t.Callable[[], None]
         """Return the function that stops the server with SIGINT, and then the container as usual."""
         usual_stop = self._prepare_stop()
         if _stops_with_sigint(self._container.inspect(), clean_stop.process.pid):
@@ -123,7 +123,7 @@ class _ContainerService(object):
         return stop
 
     def _stop_with(self, argv, environ=None, while_stopping=lambda: None):
-        # type: (List[str], Optional[Dict[str, str]], Callable[[], None]) -> None
+        # type: (list[str], t.Optional[dict[str, str]], t.Callable[[], None]) -> None
         """Run a stop command, and set was_killed if it kills the server. Raises FleetError if it fails or hangs."""
         server = self._container.server()
         position = self._log.position()
@@ -149,7 +149,7 @@ class _ContainerService(object):
             raise FleetError("stopping the container {0} failed".format(self._container.name), log_tail=log_tail)
 
     def _await_stop(self, stopping, server):
-        # type: (Any, Optional[procfs.Process]) -> Optional[int]
+        # type: (t.Any, t.Optional[procfs.Process]) -> t.Optional[int]
         """Return the exit code of a stop command, or None if it hangs. server: the process when the command began."""
         for _round in range(int(2 * STOP_LIMIT / RESTART_POLL_SECONDS)):
             code = finish(stopping, RESTART_POLL_SECONDS)
@@ -171,7 +171,7 @@ class _ContainerService(object):
 
 
 def _stops_with_sigint(described, server_pid):
-    # type: (Dict[str, Any], int) -> bool
+    # type: (dict[str, t.Any], int) -> bool
     """Return whether a container's own stop signal is SIGINT, and goes straight to the server."""
     if pid_of(described) != server_pid:
         return False
@@ -201,13 +201,13 @@ class EngineService(_ContainerService, Sysv):
         return self._container_state()._replace(pid=0)
 
     def _prepare_stop(self):
-        # type: () -> Callable[..., None]
+        # type: () -> t.Callable[..., None]
         definition = self._packages.definition
         definition.require_compared()
         return functools.partial(self._stop_with, definition.stop_command(int(STOP_LIMIT)), definition.environ)
 
     def start(self):
-        # type: () -> Any
+        # type: () -> t.Any
         definition = self._packages.definition
         definition.replace()
         self._before_start()
@@ -233,21 +233,21 @@ class UnitService(_ContainerService, Systemd):
         return state
 
     def _prepare_stop(self):
-        # type: () -> Callable[..., None]
+        # type: () -> t.Callable[..., None]
         """Return the function that stops the unit. The units that require it keep running."""
         self._packages.definition.require_compared()
         self._unit.allow_stops()
         return functools.partial(self._stop_with, ["systemctl", "stop", "--job-mode=ignore-requirements", self.name])
 
     def prepare_clean_stop(self, clean_stop):
-        # type: (CleanStop) -> Callable[[], None]
+        # type: (CleanStop) -> t.Callable[[], None]
         if self._is_drained(clean_stop):
             return self._prepare_stop()
         self._unit.add_stop_settings(EXPECTED_EXIT)
         return super(UnitService, self).prepare_clean_stop(clean_stop)
 
     def start(self):
-        # type: () -> Any
+        # type: () -> t.Any
         self._packages.definition.replace()
         self._before_start()
         return Systemd.start(self)
@@ -264,6 +264,6 @@ class Processes(object):
         self._container = container
 
     def serving(self, _port):
-        # type: (int) -> Optional[procfs.Process]
+        # type: (int) -> t.Optional[procfs.Process]
         """Return the container's server, whatever the port."""
         return self._container.server()

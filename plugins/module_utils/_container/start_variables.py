@@ -13,10 +13,10 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host import files
 from .._host.binding import Binding
 from .._host.store import make_dir, read_json, write_json
-from .._typing import Any, Dict, Optional  # noqa: F401
 
 
 def run_file(view_root):
@@ -26,7 +26,7 @@ def run_file(view_root):
 
 
 def give(selection, variables):
-    # type: (Dict[str, Any], Optional[Dict[str, str]]) -> None
+    # type: (dict[str, t.Any], t.Optional[dict[str, str]]) -> None
     """Set the variables of a run. Without any, the saved ones apply."""
     if variables:
         make_dir(os.path.dirname(selection["root"]))
@@ -36,13 +36,13 @@ def give(selection, variables):
 
 
 def read(selection):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     """Return the variables of this run, or else the saved ones."""
     return read_json(run_file(selection["root"])) or read_json(Binding.of(selection).variables_path)
 
 
 def save(selection):
-    # type: (Dict[str, Any]) -> None
+    # type: (dict[str, t.Any]) -> None
     """Keep the variables in the state directory."""
     variables = read(selection)
     if variables:

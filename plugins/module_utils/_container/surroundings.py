@@ -10,11 +10,11 @@ __metaclass__ = type
 
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._host.command import run_command
 from .._runtime import health, published
 from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import image_of, labels, name_of, networks_of, pid_of, variables
-from .._typing import Any, Dict, List, Tuple  # noqa: F401
 
 UPDATERS = (("watchtower", "Watchtower"), ("ouroboros", "Ouroboros"))
 """A word in an updater's image, and its name."""
@@ -23,7 +23,7 @@ WATCHTOWER = "com.centurylinklabs.watchtower."
 
 
 def network(container, others, port):
-    # type: (Dict[str, Any], List[Dict[str, Any]], int) -> Dict[str, Any]
+    # type: (dict[str, t.Any], list[dict[str, t.Any]], int) -> dict[str, t.Any]
     """Return the published TCP ports, and the container's address if a port is not among them; otherwise "".
 
     Of several addresses, the first in alphabetical order counts. A pod has ports and addresses in another container.
@@ -37,7 +37,7 @@ def network(container, others, port):
 
 
 def _network_owner(container, others):
-    # type: (Dict[str, Any], List[Dict[str, Any]]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], list[dict[str, t.Any]]) -> dict[str, t.Any]
     """Return the one of the others whose network a container uses, or else the container itself."""
     for other in others:
         if _uses_network_of(container, other):
@@ -46,12 +46,12 @@ def _network_owner(container, others):
 
 
 def _uses_network_of(container, owner):
-    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> bool
     return container["HostConfig"]["NetworkMode"] in ("container:" + owner["Id"], "container:" + name_of(owner))
 
 
 def _published_tcp_ports(container):
-    # type: (Dict[str, Any]) -> Dict[str, int]
+    # type: (dict[str, t.Any]) -> dict[str, int]
     """Return the first host port for each of a container's TCP ports; 0 if the engine has yet to choose it."""
     bindings_by_port = container["NetworkSettings"].get("Ports")
     if not bindings_by_port:
@@ -64,7 +64,7 @@ def _published_tcp_ports(container):
 
 
 def for_clients(container, described):
-    # type: (Container, Dict[str, Any]) -> Dict[str, Any]
+    # type: (Container, dict[str, t.Any]) -> dict[str, t.Any]
     """Return the engine's verdict on a container's health, and the published ports that a new one may not keep."""
     owner = published.network_owner(container.engine, described)
     # Another container keeps its ports. Only a unit's pod can end with its last container.
@@ -77,13 +77,13 @@ def for_clients(container, described):
 
 
 def dependents(container, others):
-    # type: (Dict[str, Any], List[Dict[str, Any]]) -> List[str]
+    # type: (dict[str, t.Any], list[dict[str, t.Any]]) -> list[str]
     """Return the running containers that are tied to this one's id, and would lose it."""
     return sorted(name_of(other) for other in others if pid_of(other) and _is_tied_to(other, container))
 
 
 def _is_tied_to(other, container):
-    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> bool
     """Return whether another container has a link to a container, uses its network, or has it as a dependency."""
     link_prefix = "/{0}:".format(name_of(container))
     is_linked = any(link.startswith(link_prefix) for link in other["HostConfig"].get("Links") or ())
@@ -92,7 +92,7 @@ def _is_tied_to(other, container):
 
 
 def updaters(container, others):
-    # type: (Dict[str, Any], List[Dict[str, Any]]) -> List[Tuple[str, str]]
+    # type: (dict[str, t.Any], list[dict[str, t.Any]]) -> list[tuple[str, str]]
     """Return the name and the source of each automatic updater that would change a container's image."""
     active = []
     if labels(container).get(AUTO_UPDATE, "disabled") != "disabled":
@@ -107,7 +107,7 @@ def updaters(container, others):
 
 
 def _would_update(updater, container):
-    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> bool
     """Return whether an updater would change a container. Watchtower's switches and labels apply to every updater."""
     own_labels = labels(container)
     if _has_switch(updater, "monitor.only") or own_labels.get(WATCHTOWER + "monitor-only") == "true":
@@ -118,7 +118,7 @@ def _would_update(updater, container):
 
 
 def _has_switch(updater, pattern):
-    # type: (Dict[str, Any], str) -> bool
+    # type: (dict[str, t.Any], str) -> bool
     """Return whether an argument or a variable that is true matches a pattern, in which a dot stands for - or _."""
     switches = [name for name, value in variables(updater).items() if value.lower() in ("true", "1")]
     switches += updater.get("Args") or []
@@ -126,7 +126,7 @@ def _has_switch(updater, pattern):
 
 
 def starts_at_boot(engine_name, container, unit):
-    # type: (str, Dict[str, Any], str) -> bool
+    # type: (str, dict[str, t.Any], str) -> bool
     """Return whether a container's unit or, if it has none, its restart policy starts it at boot."""
     if unit:
         shown = run_command(["systemctl", "show", "--property=WantedBy,RequiredBy", unit]).out

@@ -11,18 +11,18 @@ __metaclass__ = type
 import functools
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host.store import read_json
 from .._runtime.container import Container  # noqa: F401
 from .._runtime.layout import Layout  # noqa: F401
-from .._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from .manager import ImageManager
 from .ownership import Ownership
 from .service import EngineService, Processes, UnitService
 
 
 def adapted(container, parameters):
-    # type: (Any, Dict[str, Any]) -> Dict[str, Any]
+    # type: (t.Any, dict[str, t.Any]) -> dict[str, t.Any]
     """Return the options of node_swap for a container. Raises FleetError if its old image is not staged.
 
     They lack what guards against package scripts, so a package on the host stays untouched. Of the directories and
@@ -45,7 +45,7 @@ def adapted(container, parameters):
 
 
 def _in_writable_mounts(layout, directories):
-    # type: (Layout, List[str]) -> List[str]
+    # type: (Layout, list[str]) -> list[str]
     """Return the host paths of the directories that lie in writable mounts. Each may be the host's or the server's."""
     paths = []
     for directory in directories:
@@ -56,7 +56,7 @@ def _in_writable_mounts(layout, directories):
 
 
 def parts(container, parameters, log):
-    # type: (Any, Dict[str, Any], Any) -> Tuple[Any, ImageManager, Processes]
+    # type: (t.Any, dict[str, t.Any], t.Any) -> tuple[t.Any, ImageManager, Processes]
     """Return the service, the package manager and the processes."""
     new_path = parameters["package"]["path"] if parameters["package"] else ""
     packages = ImageManager(container, parameters["id"], new_path, parameters["rollback_package"]["path"])
@@ -68,7 +68,7 @@ def parts(container, parameters, log):
 
 
 def _prepare_owner_change(container, packages, parameters):
-    # type: (Container, ImageManager, Dict[str, Any]) -> Callable[[], None]
+    # type: (Container, ImageManager, dict[str, t.Any]) -> t.Callable[[], None]
     """Return the function that gives the data to the user of the defined image.
 
     It runs before every start, also after a restored snapshot and after a failed rollback.

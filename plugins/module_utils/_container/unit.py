@@ -21,6 +21,7 @@ import glob
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs, restart, unit_files
 from .._host.binding import Binding
 from .._host.command import run_command
@@ -28,7 +29,6 @@ from .._host.files import digest_of
 from .._host.store import make_dir, read_json, write_json
 from .._runtime.container import Container  # noqa: F401
 from .._runtime.engine import image_of, labels, name_of, pid_of
-from .._typing import Any, Dict, List, Pattern, Set  # noqa: F401
 from . import probe_container, run_options, unit_command
 from .comparison import Forecast
 from .definition import Definition, require_writable, unsafe
@@ -56,7 +56,7 @@ Place = collections.namedtuple("Place", ["path", "start", "end", "prefix"])
 
 
 def find(container):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return the unit that starts a container, or ""."""
     if not os.path.isdir("/run/systemd/system"):
         return ""
@@ -70,14 +70,14 @@ def find(container):
 
 
 def _start_command_pattern(container):
-    # type: (Dict[str, Any]) -> Pattern[str]
+    # type: (dict[str, t.Any]) -> t.Pattern[str]
     """Return the pattern of a command that names a container, starts it, or runs its image without any name."""
     pattern = r"\b(docker|podman) ([^;]*(--name[= ]|\bstart (-\S+ )*){0}|run (?![^;]*--name)[^;]* {1}) "
     return re.compile(pattern.format(re.escape(name_of(container)), re.escape(image_of(container))))
 
 
 def _units_with_command(start_command):
-    # type: (Pattern[str]) -> List[str]
+    # type: (t.Pattern[str]) -> list[str]
     """Return the active or failed services whose ExecStart matches, except those that a timer starts."""
     options = ["--state=active,activating,failed", "--property=Id,ExecStart,TriggeredBy"]
     shown = run_command(["systemctl", "show"] + options + ["*.service"]).out
@@ -89,7 +89,7 @@ def _units_with_command(start_command):
 
 
 def _units_with_process(start_command):
-    # type: (Pattern[str]) -> List[str]
+    # type: (t.Pattern[str]) -> list[str]
     """Return the services in which a process with a matching command line runs, as a script's attached client does."""
     units = []
     for pid in procfs.pids():
@@ -101,7 +101,7 @@ def _units_with_process(start_command):
 
 
 def files_of(unit):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the unit's file or its Quadlet source, then their drop-ins, environment files and the script, if any."""
     names = "Id,SourcePath,FragmentPath,DropInPaths,EnvironmentFiles,ExecStart"
     shown = unit_files.properties(run_command(["systemctl", "show", "--property=" + names, unit]).out)
@@ -128,10 +128,10 @@ def _statements(text):
 
 
 def _places(texts, known):
-    # type: (Dict[str, str], List[Reference]) -> List[Place]
+    # type: (dict[str, str], list[Reference]) -> list[Place]
     """Return where some files name an image in the repository of a known reference, in the order of the text."""
     statements = {path: _statements(text) for path, text in texts.items()}
-    places = set()  # type: Set[Place]
+    places = set()  # type: set[Place]
     for path, text in statements.items():
         for word in _REFERENCE.finditer(text):
             repository, rest = word.groups()
@@ -146,14 +146,14 @@ def _places(texts, known):
 
 
 def _has_image_tag(word, known):
-    # type: (Reference, List[Reference]) -> bool
+    # type: (Reference, list[Reference]) -> bool
     """Return whether a word has a digest, a full version or a known tag. influxdb:influxdb is a user and a group."""
     known_tags = [reference.tag or "latest" for reference in known]
     return word.is_fixed or word.tag in known_tags
 
 
 def _assignments(statements, variable, prefix):
-    # type: (Dict[str, str], str, str) -> List[Place]
+    # type: (dict[str, str], str, str) -> list[Place]
     """Return the places of the values that some files assign to the variable of a tag."""
     pattern = r"""\b{0}=["']?([\w.:@-]+)""".format(variable)
     places = []
@@ -167,7 +167,7 @@ class Unit(Definition):
     """paths: the result of files_of(). known: the references that the files may have, besides the container's."""
 
     def __init__(self, container, described, unit, paths, known):
-        # type: (Container, Dict[str, Any], str, List[str], List[str]) -> None
+        # type: (Container, dict[str, t.Any], str, list[str], list[str]) -> None
         super(Unit, self).__init__(container, described)
         self.unit = unit
         self.files = paths
@@ -185,7 +185,7 @@ class Unit(Definition):
             raise unsafe(problem, "give this instance a unit file of its own")
 
     def _texts(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         return {path: procfs.read_text(path) for path in self.files}
 
     def reference(self):
@@ -202,11 +202,11 @@ class Unit(Definition):
         return references.pop()
 
     def edits(self, reference):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         texts = self._texts()
         if self.reference() == reference:
             return {}
-        edited = {}  # type: Dict[str, str]
+        edited = {}  # type: dict[str, str]
         for place in reversed(_places(texts, self._known)):  # from the end, so that the other positions stay right
             is_second_file = bool(edited) and place.path not in edited
             if is_second_file or not reference.startswith(place.prefix):
@@ -218,7 +218,7 @@ class Unit(Definition):
         return edited
 
     def forecast(self, running):
-        # type: (Dict[str, Any]) -> Forecast
+        # type: (dict[str, t.Any]) -> Forecast
         """Describe the container of the unit's command. Without such a command, name the files that were edited."""
         invocations = unit_command.creating(self.engine, self.unit)
         usage = self.engine.call(["run", "--help"]) if invocations else ""
@@ -234,7 +234,7 @@ class Unit(Definition):
         return Forecast({}, ["whatever was edited in " + path for path in self._edited_since_start(running)])
 
     def _edited_since_start(self, running):
-        # type: (Dict[str, Any]) -> List[str]
+        # type: (dict[str, t.Any]) -> list[str]
         """Return the files that somebody else has edited since the container started; none if it does not run."""
         first_process = procfs.process(pid_of(running))
         if not first_process:

@@ -18,7 +18,6 @@ from .._host import restart, unit_environment, unit_files
 from .._host.command import run_command
 from .._runtime import view
 from .._runtime.engine import Engine  # noqa: F401
-from .._typing import Dict, List  # noqa: F401
 from .definition import unsafe
 
 Invocation = collections.namedtuple("Invocation", ["words", "environ", "directory"])
@@ -27,7 +26,7 @@ GENERATOR = "/lib/systemd/system-generators/podman-system-generator"
 
 
 def creating(engine, unit):
-    # type: (Engine, str) -> List[Invocation]
+    # type: (Engine, str) -> list[Invocation]
     """Return the commands of a unit that run or create a container. Those of a script or a shell are not seen."""
     service = _directives(engine, unit)
     environ = unit_environment.of_unit(service, run_command, inherited=unit_environment.of_manager(run_command))
@@ -43,7 +42,7 @@ def creating(engine, unit):
 
 
 def _creates_container(arguments):
-    # type: (List[str]) -> bool
+    # type: (list[str]) -> bool
     """Return whether an engine's arguments begin with run, create, container run or container create."""
     if arguments and arguments[0] == "container":
         arguments = arguments[1:]
@@ -51,7 +50,7 @@ def _creates_container(arguments):
 
 
 def _directives(engine, unit):
-    # type: (Engine, str) -> Dict[str, List[str]]
+    # type: (Engine, str) -> dict[str, list[str]]
     """Return the unit's [Service] section from its files. Raises FleetError if Quadlet no longer generates the unit."""
     # systemctl would show neither an edit nor the quotes of a command.
     shown = unit_environment.show(unit, run_command)
@@ -80,7 +79,7 @@ def _quadlet_generator():
 
 
 def _words(line, environ):
-    # type: (str, Dict[str, str]) -> List[str]
+    # type: (str, dict[str, str]) -> list[str]
     """Return the words of a command line with its variables expanded, as in systemd.service(5)."""
     words = unit_files.words(line)
     program = words[0].lstrip("@-:+!")
@@ -94,6 +93,6 @@ def _words(line, environ):
 
 
 def inputs_of_script(text):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the files that a shell script takes variables from, if it names them by absolute paths."""
     return re.findall(r"""(?m)(?:--env-file[= ]|(?:^|[\s;&'"])(?:\.|source) +)["']?(/[\w./@+-]+)""", text)

@@ -12,12 +12,12 @@ import glob
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, problem_of
 from .._host import procfs, restart, staleness
 from .._http.ready import Probe
 from .._service import listeners, rule
 from .._service.observer import Observer
-from .._typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401
 from . import unloaded
 
 REPLACING_OPTIONS = ("-sf", "-st")
@@ -25,9 +25,9 @@ REPLACING_OPTIONS = ("-sf", "-st")
 
 
 def current_processes(processes, unit, unit_of=procfs.service_unit):
-    # type: (List[Dict[str, Any]], str, Callable[[int], Any]) -> List[Dict[str, Any]]
+    # type: (list[dict[str, t.Any]], str, t.Callable[[int], t.Any]) -> list[dict[str, t.Any]]
     """Return the processes that no reload has replaced. If any of them belongs to the unit, return only those."""
-    replaced = set()  # type: Set[int]
+    replaced = set()  # type: set[int]
     for process in processes:
         replaced.update(_replaced_pids(process["args"]))
     current = [process for process in processes if process["pid"] not in replaced]
@@ -36,7 +36,7 @@ def current_processes(processes, unit, unit_of=procfs.service_unit):
 
 
 def _replaced_pids(arguments):
-    # type: (List[str]) -> List[int]
+    # type: (list[str]) -> list[int]
     """Return the numbers that follow one of REPLACING_OPTIONS in a command line."""
     pids = []
     is_in_pid_list = False
@@ -49,13 +49,13 @@ def _replaced_pids(arguments):
 
 
 def _config_paths(arguments):
-    # type: (List[str]) -> List[str]
+    # type: (list[str]) -> list[str]
     """Return the files and directories that follow -f in a command line."""
     return [path for option, path in zip(arguments, arguments[1:]) if option == "-f"]
 
 
 def _files_in(paths):
-    # type: (Iterable[str]) -> List[str]
+    # type: (t.Iterable[str]) -> list[str]
     """Return the files in HAProxy's order. A directory stands for its .cfg files."""
     files = []
     for path in paths:
@@ -67,7 +67,7 @@ def _files_in(paths):
 
 
 def unloaded_edits(program, pid):
-    # type: (str, int) -> Dict[str, List[str]]
+    # type: (str, int) -> dict[str, list[str]]
     """Return that result of haproxy_config_info. pid is the main process of the service."""
     processes = current_processes(procfs.find(os.path.basename(program)), procfs.service_unit(pid) or "")
     if not processes:
@@ -80,7 +80,7 @@ def unloaded_edits(program, pid):
     if not any(restart.is_newer(path, newest["started"]) for path in files):
         return {}
     sections = unloaded.sections_of("\n".join(procfs.read_text(path) for path in files))
-    listening = set()  # type: Set[int]
+    listening = set()  # type: set[int]
     for process in processes:
         listening.update(socket.port for socket in listeners.sockets_of(process["pid"]) if socket.protocol == "TCP")
     # The option -S opens the port of the master's command line.
@@ -92,20 +92,20 @@ class HaproxyObserver(Observer):
     """Observes the current processes of HAProxy. The option url is its statistics page."""
 
     def __init__(self, params, baseline):
-        # type: (Dict[str, Any], Dict[str, Any]) -> None
+        # type: (dict[str, t.Any], dict[str, t.Any]) -> None
         super(HaproxyObserver, self).__init__(params, baseline)
         if params["url"]:
             self.probe = Probe(params["url"], ca_path=params["ca_path"])
-        self._sockets = set()  # type: Set[listeners.Socket]
+        self._sockets = set()  # type: set[listeners.Socket]
 
     def tls_ports(self, observation):
-        # type: (Dict[str, Any]) -> List[int]
+        # type: (dict[str, t.Any]) -> list[int]
         """Return every port on which HAProxy listens."""
         # The configuration cannot show which frontends use TLS, because it may have been edited since the last reload.
         return [listener.port for listener in self._sockets]
 
     def config_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the option config and the files that the processes name."""
         paths = set(super(HaproxyObserver, self).config_files())
         for process in self._current_processes():
@@ -113,11 +113,11 @@ class HaproxyObserver(Observer):
         return sorted(_files_in(paths))
 
     def _sections(self):
-        # type: () -> List[unloaded.Section]
+        # type: () -> list[unloaded.Section]
         return unloaded.sections_of("\n".join(procfs.read_text(path) for path in self.config_files()))
 
     def pending_differences(self, now):
-        # type: (Dict[str, Any]) -> List[rule.Difference]
+        # type: (dict[str, t.Any]) -> list[rule.Difference]
         """Return the TCP ports that would open, close or get other addresses, as far as the text settles that."""
         if "listeners" not in now or not staleness.changed_files(self.config_files(), self.processes[-1]["pid"]):
             return []
@@ -135,16 +135,16 @@ class HaproxyObserver(Observer):
         return differences
 
     def files_read_at_start(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return self.config_files() + unloaded.tls_files(self._sections())
 
     def _current_processes(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         processes = procfs.find(os.path.basename(self.params["program"]))
         return current_processes(processes, self.service["unit"])
 
     def _find_processes(self):
-        # type: () -> Set[listeners.Socket]
+        # type: () -> set[listeners.Socket]
         self.processes = self._current_processes()
         self._sockets = set()
         for process in self.processes:
@@ -152,7 +152,7 @@ class HaproxyObserver(Observer):
         return self._sockets
 
     def _anonymous(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Observe whether the statistics page needs credentials. If the request fails, that is only unchecked."""
         try:
             return super(HaproxyObserver, self)._anonymous()

@@ -19,8 +19,8 @@ __metaclass__ = type
 import collections
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .statistics import (
     Row,  # noqa: F401
     describe,
@@ -46,7 +46,7 @@ Backend = collections.namedtuple("Backend", ["server", "others"])
 
 
 def state_of(row):
-    # type: (Row) -> Optional[str]
+    # type: (Row) -> t.Optional[str]
     """Return a server's state, or None if it is DOWN or NOLB, which HAProxy shows whether it is drained or not."""
     for prefix, state in STATE_BY_STATUS:
         if row["status"].startswith(prefix):
@@ -55,7 +55,7 @@ def state_of(row):
 
 
 def ensure(params, check_mode, clock, sleep):
-    # type: (Dict[str, Any], bool, Callable[[], float], Callable[[float], Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool, t.Callable[[], float], t.Callable[[float], t.Any]) -> dict[str, t.Any]
     """Return the result of haproxy_server."""
     backend = _read_backend(params)
     former = state_of(backend.server)
@@ -77,7 +77,7 @@ def ensure(params, check_mode, clock, sleep):
 
 
 def _read_backend(params):
-    # type: (Dict[str, Any]) -> Backend
+    # type: (dict[str, t.Any]) -> Backend
     rows = servers(read(params), params["backend"])
     host = params["server"][0]
     other_names = params["server"][1:]
@@ -86,9 +86,9 @@ def _read_backend(params):
 
 
 def _hidden_state(params, name):
-    # type: (Dict[str, Any], str) -> Optional[str]
+    # type: (dict[str, t.Any], str) -> t.Optional[str]
     """Return the state of a server that is DOWN or NOLB, or None if the socket does not show it."""
-    columns = []  # type: List[str]
+    columns = []  # type: list[str]
     for line in query_socket(params, "show servers state " + params["backend"]).splitlines():
         if line.startswith("# "):
             columns = line.split()[1:]
@@ -100,7 +100,7 @@ def _hidden_state(params, name):
 
 
 def _set(params, name, check_mode):
-    # type: (Dict[str, Any], str, bool) -> None
+    # type: (dict[str, t.Any], str, bool) -> None
     if params["socket"]:
         _set_through_socket(params, name, check_mode)
     else:
@@ -108,7 +108,7 @@ def _set(params, name, check_mode):
 
 
 def _set_through_socket(params, name, check_mode):
-    # type: (Dict[str, Any], str, bool) -> None
+    # type: (dict[str, t.Any], str, bool) -> None
     """Set a server's state, or in check mode only check the permission."""
     # A command without a state changes nothing, but still checks the permission.
     state = "" if check_mode else params["state"]
@@ -120,7 +120,7 @@ def _set_through_socket(params, name, check_mode):
 
 
 def _set_through_page(params, name, check_mode):
-    # type: (Dict[str, Any], str, bool) -> None
+    # type: (dict[str, t.Any], str, bool) -> None
     """Set a server's state, or in check mode only check the permission."""
     if check_mode:
         # Only administrators see the form.
@@ -158,7 +158,7 @@ def _refused(where, reply):
 
 
 def _verify_and_wait(params, clock, sleep):
-    # type: (Dict[str, Any], Callable[[], float], Callable[[float], Any]) -> Backend
+    # type: (dict[str, t.Any], t.Callable[[], float], t.Callable[[float], t.Any]) -> Backend
     """Verify the state, wait until it has taken effect, and return the last reading."""
     wanted = params["state"]
     deadline = clock() + params["wait"]

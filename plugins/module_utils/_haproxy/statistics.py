@@ -24,13 +24,13 @@ import socket
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from .. import _annotations as t
 from .._errors import FleetError
 from .._http import session as http_session
 from .._http.addresses import resolve
 from .._http.connection import LOGIN
-from .._typing import Any, Callable, Dict, Iterable, List, Optional, Set  # noqa: F401
 
-Row = Dict[str, Any]
+Row = t.Dict[str, t.Any]
 
 FIRST_COLUMNS = "# pxname,svname,"
 # The values of the column type.
@@ -64,7 +64,7 @@ The statistics have a row for each server, and end when we hang up. A state is s
 
 
 def spec(**options):
-    # type: (**Any) -> Dict[str, Any]
+    # type: (**t.Any) -> dict[str, t.Any]
     """Return the AnsibleModule arguments, with the module's own options."""
     arguments = {
         "url": {"type": "str"},
@@ -83,7 +83,7 @@ def spec(**options):
 
 
 def read(params):
-    # type: (Dict[str, Any]) -> List[Row]
+    # type: (dict[str, t.Any]) -> list[Row]
     """Return the rows of the page at url or behind the socket."""
     if params["socket"]:
         return parse(query_socket(params, "show stat"), params["socket"])
@@ -92,7 +92,7 @@ def read(params):
 
 
 def parse(text, source="HAProxy"):
-    # type: (str, str) -> List[Row]
+    # type: (str, str) -> list[Row]
     """Parse the CSV into rows by column name. Empty fields are None, and the columns depend on the version."""
     text = to_native(text)
     if not text.startswith(FIRST_COLUMNS):
@@ -119,7 +119,7 @@ def parse(text, source="HAProxy"):
 
 
 def _value(column, cell):
-    # type: (str, str) -> Any
+    # type: (str, str) -> t.Any
     """Return a cell as a number or as text, or None if it is empty."""
     if not cell:
         return None
@@ -129,17 +129,17 @@ def _value(column, cell):
 
 
 def frontends(rows):
-    # type: (List[Row]) -> List[Row]
+    # type: (list[Row]) -> list[Row]
     return [row for row in rows if row["type"] == FRONTEND]
 
 
 def backends(rows):
-    # type: (List[Row]) -> List[Row]
+    # type: (list[Row]) -> list[Row]
     return [row for row in rows if row["type"] == BACKEND]
 
 
 def servers(rows, backend):
-    # type: (List[Row], str) -> List[Row]
+    # type: (list[Row], str) -> list[Row]
     """Return the rows of the servers of a backend, which has to exist."""
     known = sorted(row["pxname"] for row in backends(rows))
     if backend not in known:
@@ -167,7 +167,7 @@ def is_up(row):
 
 
 def require_another_server(server, rows):
-    # type: (Row, List[Row]) -> None
+    # type: (Row, list[Row]) -> None
     """Fail if a server is the last of several that gets requests. rows: all servers of its backend."""
     others = [row for row in rows if row is not server]
     if is_out(server) or not others or not all(is_out(row) for row in others):
@@ -207,12 +207,12 @@ def describe(row):
 
 
 def match(rows, host, port=None, names=(), resolve=resolve):
-    # type: (List[Row], str, Optional[int], Iterable[str], Callable[[str], List[str]]) -> Row
+    # type: (list[Row], str, t.Optional[int], t.Iterable[str], t.Callable[[str], list[str]]) -> Row
     """Return a node's server, found by its address or else by its name. Fail unless there is exactly one.
 
     The name can be host, its first label, or one of names. It also decides among several servers at the address.
     """
-    at_address = []  # type: List[Row]
+    at_address = []  # type: list[Row]
     # HAProxy shows addresses since 1.7, on a page with "stats show-legends" and by a socket of level operator or admin.
     if any(row.get("addr") for row in rows):
         at_address = _at_address(rows, set([host.lower()] + resolve(host)), port)
@@ -241,7 +241,7 @@ def match(rows, host, port=None, names=(), resolve=resolve):
 
 
 def _at_address(rows, hosts, port):
-    # type: (List[Row], Set[str], Optional[int]) -> List[Row]
+    # type: (list[Row], set[str], t.Optional[int]) -> list[Row]
     """Return the servers at one of the hosts, and at the port if there is one."""
     matching = []
     for row in rows:
@@ -255,7 +255,7 @@ def _at_address(rows, hosts, port):
 
 
 def overview(rows, backend=None):
-    # type: (List[Row], Optional[str]) -> Dict[str, Any]
+    # type: (list[Row], t.Optional[str]) -> dict[str, t.Any]
     """Return the result of haproxy_info, for one backend or for all."""
     if backend:
         names = [backend]
@@ -268,7 +268,7 @@ def overview(rows, backend=None):
 
 
 def _backend_summary(rows, name):
-    # type: (List[Row], str) -> Dict[str, Any]
+    # type: (list[Row], str) -> dict[str, t.Any]
     """Return a backend as haproxy_info reports it. Fail if it does not exist."""
     members = [server_summary(row) for row in servers(rows, name)]
     backend = next(row for row in backends(rows) if row["pxname"] == name)
@@ -276,12 +276,12 @@ def _backend_summary(rows, name):
 
 
 def _totals(row):
-    # type: (Row) -> Dict[str, Any]
+    # type: (Row) -> dict[str, t.Any]
     return {"name": row["pxname"], "status": row["status"], "sessions": row["scur"], "requests": _request_count(row)}
 
 
 def _request_count(row):
-    # type: (Row) -> Any
+    # type: (Row) -> t.Any
     if row.get("req_tot") is not None:
         return row["req_tot"]
     # Before 2.0 only frontends count requests; a session of a server or backend in HTTP mode is one request.
@@ -289,7 +289,7 @@ def _request_count(row):
 
 
 def server_summary(row):
-    # type: (Row) -> Dict[str, Any]
+    # type: (Row) -> dict[str, t.Any]
     """Return a server as haproxy_info and haproxy_server report it."""
     check_texts = [row[column] for column in ("check_desc", "last_chk") if row.get(column)]
     return {
@@ -312,7 +312,7 @@ def server_summary(row):
 
 
 def query_socket(params, command):
-    # type: (Dict[str, Any], str) -> str
+    # type: (dict[str, t.Any], str) -> str
     """Send a command and return the response."""
     if not COMMANDS.match(command):
         raise ValueError("{0} is not among the COMMANDS with a known bound".format(command))
@@ -336,7 +336,7 @@ def query_socket(params, command):
 
 def _receive_until_closed(connection):
     # type: (socket.socket) -> bytes
-    chunks = []  # type: List[bytes]
+    chunks = []  # type: list[bytes]
     while True:
         chunk = connection.recv(RECEIVE_BYTES)
         if not chunk:
@@ -345,7 +345,7 @@ def _receive_until_closed(connection):
 
 
 def request_page(params, ending="", fields=None):
-    # type: (Dict[str, Any], str, Optional[Dict[str, str]]) -> Any
+    # type: (dict[str, t.Any], str, t.Optional[dict[str, str]]) -> t.Any
     """Request the page (as CSV with the ending ";csv"), or submit fields to its form and return the redirect."""
     url = params["url"]
     # Messages name the URL as it was given, so it must not hold a user or password.

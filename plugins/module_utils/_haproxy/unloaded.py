@@ -18,14 +18,7 @@ import collections
 import glob
 import re
 
-from .._typing import (  # noqa: F401
-    Dict,
-    Iterable,
-    Iterator,
-    List,
-    Set,
-    Tuple,
-)
+from .. import _annotations as t  # noqa: F401
 
 PROXIES = ("frontend", "backend", "listen")
 SECTIONS = PROXIES + ("global", "defaults", "peers", "resolvers", "ring", "log-forward", "userlist", "mailers")
@@ -38,9 +31,9 @@ Section = collections.namedtuple("Section", ["kind", "name", "lines"])
 
 
 def sections_of(text):
-    # type: (str) -> List[Section]
+    # type: (str) -> list[Section]
     """Return the sections of a configuration, or none if it has conditions."""
-    sections = []  # type: List[Section]
+    sections = []  # type: list[Section]
     for line in text.splitlines():
         words = [word.strip("\"'") for word in line.partition("#")[0].split()]
         if not words:
@@ -55,7 +48,7 @@ def sections_of(text):
 
 
 def port_differences(sections, listening):
-    # type: (List[Section], Set[int]) -> List[str]
+    # type: (list[Section], set[int]) -> list[str]
     """Describe the TCP ports that a restart would open or close."""
     if not sections:
         return []
@@ -69,7 +62,7 @@ def port_differences(sections, listening):
 
 
 def closing_ports(sections, listening):
-    # type: (List[Section], Set[int]) -> List[int]
+    # type: (list[Section], set[int]) -> list[int]
     """Return those of the open TCP ports that the configuration cannot mean."""
     # Other lines open ports too, such as those of peers and of the runtime API.
     mentions = []
@@ -84,9 +77,9 @@ def closing_ports(sections, listening):
 
 
 def bound_addresses(sections):
-    # type: (List[Section]) -> Dict[int, List[str]]
+    # type: (list[Section]) -> dict[int, list[str]]
     """Return the IP addresses of each TCP port. A host name is not resolved, so its port is left out."""
-    by_port = {}  # type: Dict[int, List[str]]
+    by_port = {}  # type: dict[int, list[str]]
     with_names = set()
     for _proxy, addresses in _arguments(sections, "bind"):
         for match in filter(None, map(TCP_ADDRESS.match, addresses.split(","))):
@@ -102,7 +95,7 @@ def bound_addresses(sections):
 
 
 def tls_files(sections):
-    # type: (List[Section]) -> List[str]
+    # type: (list[Section]) -> list[str]
     """Return the certificates and keys that the configuration names by an absolute path."""
     paths = []
     for section in sections:
@@ -114,7 +107,7 @@ def tls_files(sections):
 
 
 def servers_of(sections):
-    # type: (List[Section]) -> List[str]
+    # type: (list[Section]) -> list[str]
     """Return BACKEND/SERVER of each server, or none unless the text names them all."""
     servers = ["{0}/{1}".format(proxy, name) for proxy, name in _arguments(sections, "server")]
     if any(_arguments(sections, "server-template")) or any("$" in server for server in servers):
@@ -123,7 +116,7 @@ def servers_of(sections):
 
 
 def _arguments(sections, keyword):
-    # type: (Iterable[Section], str) -> Iterator[Tuple[str, str]]
+    # type: (t.Iterable[Section], str) -> t.Iterator[tuple[str, str]]
     """Yield the proxy and the first argument of each line with a keyword, except in disabled proxies."""
     is_disabled_by_default = False
     for section in sections:

@@ -12,10 +12,10 @@ import collections
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._host import execution, procfs, restart, unit_environment, unit_files
 from .._host.command import run_command
 from .._host.error_output import failure_text
-from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 
 Start = collections.namedtuple("Start", ["arguments", "environment", "directory"])
 """How a service starts HAProxy. The arguments do not include the program."""
@@ -31,7 +31,7 @@ SECRET = re.compile("pass|pw|secret|token|key|auth|cred", re.IGNORECASE)
 
 
 def service_start(service, program, pid, run=run_command):
-    # type: (str, str, Optional[int], Callable[..., Any]) -> Start
+    # type: (str, str, t.Optional[int], t.Callable[..., t.Any]) -> Start
     """Return how the service will next start HAProxy. pid is that of its running process, if there is one."""
     shown = run(["systemctl", "show", service, "--property", PROPERTIES])
     unit = unit_files.after_reload(unit_files.properties(shown.out))
@@ -48,7 +48,7 @@ def service_start(service, program, pid, run=run_command):
 
 
 def _start_by_unit(unit, run):
-    # type: (Dict[str, List[str]], Callable[..., Any]) -> Start
+    # type: (dict[str, list[str]], t.Callable[..., t.Any]) -> Start
     """Return the start of a unit that runs HAProxy directly."""
     environment = unit_environment.of_unit(unit, run, inherited=unit_environment.of_manager(run))
     arguments = restart.start_arguments(unit, environment)
@@ -57,21 +57,21 @@ def _start_by_unit(unit, run):
 
 
 def _process_environment(pid):
-    # type: (int) -> Dict[str, str]
+    # type: (int) -> dict[str, str]
     """Return the variables of a process, without RUNTIME_VARIABLES."""
     variables = procfs.try_inspect(pid, "environ", procfs.variables) or {}
     return {name: value for name, value in variables.items() if not name.startswith(RUNTIME_VARIABLES)}
 
 
 def script_environment(service, root=""):
-    # type: (str, str) -> Dict[str, str]
+    # type: (str, str) -> dict[str, str]
     """Return the variables in the files that init scripts source."""
     paths = [root + directory + service for directory in ("/etc/default/", "/etc/sysconfig/")]
     return unit_files.script_variables(paths)
 
 
 def check_arguments(arguments, config):
-    # type: (List[str], str) -> List[str]
+    # type: (list[str], str) -> list[str]
     """Return the arguments for haproxy -c, given those of the service. config is used if they name no file."""
     kept = ["-c"]
     words = iter(arguments)
@@ -103,7 +103,7 @@ def validate(program, start, config):
 
 
 def _without_secrets(output, environment):
-    # type: (str, Dict[str, str]) -> str
+    # type: (str, dict[str, str]) -> str
     """Mask the values of the variables whose names suggest a secret."""
     secrets = []
     for name, value in environment.items():

@@ -13,7 +13,7 @@ import grp
 import os
 import pwd
 
-from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from . import procfs, unit_environment, unit_files
 from .command import run_command
 
@@ -31,13 +31,13 @@ class Account(collections.namedtuple("Account", ["uid", "gid", "groups"])):
             os.setuid(self.uid)
 
     def run(self, argv, environ=None):
-        # type: (List[str], Optional[Dict[str, str]]) -> Any
+        # type: (list[str], t.Optional[dict[str, str]]) -> t.Any
         """Run a command under this account, and return its Result."""
         return run_command(argv, environ, account=self)
 
 
 def account_for(binary, service=None):
-    # type: (str, Optional[Dict[str, Any]]) -> Account
+    # type: (str, t.Optional[dict[str, t.Any]]) -> Account
     """Return the account of the service, else of a process that runs the binary, else of the file's owner.
 
     service is the result of service_info.service().
@@ -59,7 +59,7 @@ def account_for(binary, service=None):
 
 
 def _account_sources(binary, service):
-    # type: (str, Dict[str, Any]) -> List[Dict[str, Any]]
+    # type: (str, dict[str, t.Any]) -> list[dict[str, t.Any]]
     """Return the service and the binary's processes, in order of precedence. Each may have user, group, unit, pid."""
     real_path = os.path.realpath(binary)
     sources = [service]
@@ -71,14 +71,14 @@ def _account_sources(binary, service):
 
 
 def has_access(account, mode, path):
-    # type: (Any, str, str) -> bool
+    # type: (t.Any, str, str) -> bool
     """Return whether an account may read (r), write (w) or execute (x) a path."""
     # The shell's own test asks the kernel. That of uutils judges by the mode, without supplementary groups and ACLs.
     return not account.run(["sh", "-c", 'test "$@"', "sh", "-" + mode, path]).rc
 
 
 def unit_groups(name):
-    # type: (Optional[str]) -> List[int]
+    # type: (t.Optional[str]) -> list[int]
     """Return the existing groups that a systemd unit names for its next start; none without a unit."""
     if not name:
         return []
@@ -89,7 +89,7 @@ def unit_groups(name):
 
 
 def _numeric_id(name, lookup):
-    # type: (Optional[str], Callable[[str], Any]) -> Optional[int]
+    # type: (t.Optional[str], t.Callable[[str], t.Any]) -> t.Optional[int]
     """Return the id of a user or group that is given by name or number, or None if the name is empty or unknown."""
     if not name:
         return None

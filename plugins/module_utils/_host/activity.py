@@ -11,7 +11,7 @@ __metaclass__ = type
 import os
 import stat
 
-from .._typing import Callable, Dict, List, Set, Tuple  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from . import procfs
 
 SAMPLE_PAUSE = 5.0
@@ -32,13 +32,13 @@ class StartProgress(object):
     """
 
     def __init__(self, pids, since, timeout, clock):
-        # type: (Callable[[], List[int]], float, float, Callable[[], float]) -> None
+        # type: (t.Callable[[], list[int]], float, float, t.Callable[[], float]) -> None
         self._pids = pids
         self._since = since
         self._clock = clock
         self._pause = min(SAMPLE_PAUSE, timeout / 3)
         self._next_sample = clock() + self._pause
-        self._opened_inodes = set()  # type: Set[Tuple[int, int]]
+        self._opened_inodes = set()  # type: set[tuple[int, int]]
         self._peak_memory = 0
 
     def advanced(self):
@@ -53,7 +53,7 @@ class StartProgress(object):
         return has_new_file or has_new_peak
 
     def _sample_files(self, pids):
-        # type: (List[int]) -> bool
+        # type: (list[int]) -> bool
         """Note the open files that are older than the start, and return whether one was not seen before."""
         count_before = len(self._opened_inodes)
         for pid in pids:
@@ -63,7 +63,7 @@ class StartProgress(object):
         return len(self._opened_inodes) > count_before
 
     def _sample_memory(self, pids):
-        # type: (List[int]) -> bool
+        # type: (list[int]) -> bool
         """Note the peak of resident memory if it has grown by a step, and return whether it has."""
         peak = sum(_numbers(pid, "status").get("VmHWM", 0) for pid in pids)
         step = max(MEMORY_STEP, self._peak_memory // MEMORY_STEP_DIVISOR)
@@ -74,7 +74,7 @@ class StartProgress(object):
 
 
 def launched_since(moment):
-    # type: (float) -> List[int]
+    # type: (float) -> list[int]
     """Return the children of init and of this process that started after a Unix time, with their descendants.
 
     Without control groups, this identifies a daemon and its start script. It excludes the work of cron and of logins.
@@ -101,13 +101,13 @@ def io_mebibytes(pid):
 
 
 def process_tree(pid):
-    # type: (int) -> List[int]
+    # type: (int) -> list[int]
     """Return a process and its descendants."""
     return _with_descendants([pid], _stats_by_pid())
 
 
 def _stats_by_pid():
-    # type: () -> Dict[int, procfs.Stat]
+    # type: () -> dict[int, procfs.Stat]
     stats = {}
     for pid in procfs.pids():
         status = procfs.stat(pid)
@@ -117,7 +117,7 @@ def _stats_by_pid():
 
 
 def _with_descendants(pids, stats):
-    # type: (List[int], Dict[int, procfs.Stat]) -> List[int]
+    # type: (list[int], dict[int, procfs.Stat]) -> list[int]
     if not pids:
         return []
     children = [pid for pid, status in stats.items() if status.parent in pids]
@@ -125,13 +125,13 @@ def _with_descendants(pids, stats):
 
 
 def _open_files(pid):
-    # type: (int) -> List[os.stat_result]
+    # type: (int) -> list[os.stat_result]
     """Return the stat results of the regular files that a process has open; none if it cannot be inspected."""
     by_descriptor = procfs.try_inspect(pid, "fd", lambda directory: procfs.descriptors(directory, os.stat)) or {}
     return [info for info in by_descriptor.values() if stat.S_ISREG(info.st_mode)]
 
 
 def _numbers(pid, name):
-    # type: (int, str) -> Dict[str, int]
+    # type: (int, str) -> dict[str, int]
     """Return the counters in /proc/PID/NAME; none if it cannot be read."""
     return procfs.numbers(procfs.try_inspect(pid, name, procfs.read) or "")

@@ -13,8 +13,8 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._product_names import concerns, product_of
-from .._typing import Any, Dict, List  # noqa: F401
 from .store import read_json
 
 
@@ -41,15 +41,15 @@ class Binding(object):
 
     @classmethod
     def of(cls, selection):
-        # type: (Dict[str, Any]) -> Binding
+        # type: (dict[str, t.Any]) -> Binding
         """Return the files of a container. selection: that result of node_container."""
         return cls(selection["state_dir"], product_of(selection["program"]))
 
     def staged_paths(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return [self.saved_path, self.view_path, self.variables_path, self.edits_path]
 
     def read(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the selection of the bound container, or {}."""
         return read_json(self.path)

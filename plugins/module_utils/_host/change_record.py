@@ -23,10 +23,10 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .. import _product_names
 from .._errors import FleetError
 from .._node_state import APPLIED, BEGUN, UNDONE
-from .._typing import Any, Dict, List, Optional  # noqa: F401
 from . import latest, restart_record
 from .files import remove_file
 from .paths import list_dir, os_path, path_text, status
@@ -49,7 +49,7 @@ MARKERS = {
 
 
 def read(state_dir):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return the record, brought up to date with MARKERS, swap.json and the conversions.
 
     A missing or damaged file is derived from the backups. Raises FleetError for another format.
@@ -74,7 +74,7 @@ def read(state_dir):
 
 
 def _swap_paths(state_dir):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the files of the products' latest swaps, that of the host last."""
     last = latest.swap(state_dir, "").path()
     paths = [latest.swap(state_dir, product).path() for product in _product_names.ALL]
@@ -82,7 +82,7 @@ def _swap_paths(state_dir):
 
 
 def save(state_dir, record=None):
-    # type: (str, Optional[Dict[str, Any]]) -> None
+    # type: (str, t.Optional[dict[str, t.Any]]) -> None
     """Write the record, and remove the MARKERS that it replaces.
 
     Without a record, write the result of read(). That preserves it before swap.json or a backup goes.
@@ -117,7 +117,7 @@ def has_new_version_never_run(backup_dir):
 
 
 def _apply_swap(changes, swap):
-    # type: (List[Dict[str, Any]], Dict[str, Any]) -> None
+    # type: (list[dict[str, t.Any]], dict[str, t.Any]) -> None
     """Update or add the entry of the change that a swap belongs to, and move it to the end of changes."""
     if not swap.get("id"):
         return
@@ -137,7 +137,7 @@ def _apply_swap(changes, swap):
 
 
 def _take_change(changes, change_id):
-    # type: (List[Dict[str, Any]], str) -> Dict[str, Any]
+    # type: (list[dict[str, t.Any]], str) -> dict[str, t.Any]
     """Remove the entry of a change from the list and return it, or return a new entry."""
     for position, change in enumerate(changes):
         if change["id"] == change_id:
@@ -146,9 +146,9 @@ def _take_change(changes, change_id):
 
 
 def _changes_from_backups(state_dir):
-    # type: (str) -> List[Dict[str, Any]]
+    # type: (str) -> list[dict[str, t.Any]]
     """Return the changes whose swaps have begun according to the backups, the most recently active last."""
-    changes = []  # type: List[Dict[str, Any]]
+    changes = []  # type: list[dict[str, t.Any]]
     last_active = {}
     for name in list_dir(os.path.join(state_dir, "backup")):
         if "~" in name:  # an earlier attempt
@@ -165,7 +165,7 @@ def _changes_from_backups(state_dir):
 
 
 def history(record):
-    # type: (Dict[str, Any]) -> List[Dict[str, Any]]
+    # type: (dict[str, t.Any]) -> list[dict[str, t.Any]]
     """Return copies of the changes. Only an applied one has moved, in the form that _describe_move() gives it."""
     changes = [dict(change) for change in record["changes"]]
     for change in changes:
@@ -176,7 +176,7 @@ def history(record):
 
 
 def _describe_move(moved):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the paths of both copies of the data, their present state, and each bucket as ID/DATABASE/POLICY."""
     buckets = sorted(moved.get("buckets", {}).items())
     return {
@@ -189,16 +189,16 @@ def _describe_move(moved):
 
 
 def has_new_copy(moved):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether the bolt file and the data directory of InfluxDB 2 are where a conversion put them."""
     return all(os.path.exists(os_path(moved["new"][part])) for part in ("bolt", "data"))
 
 
 def old_copy_was_written(moved):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether a data file, a WAL file or meta.db of InfluxDB 1.x was modified after a conversion stopped it."""
     old = {part: os_path(path) for part, path in moved["old"].items()}
-    paths = []  # type: List[str]
+    paths = []  # type: list[str]
     for part in ("data", "wal"):
         for parent, _directories, names in os.walk(old[part]):
             paths += [os.path.join(parent, name) for name in names]

@@ -19,7 +19,7 @@ __metaclass__ = type
 
 import signal
 
-from .._typing import Callable, Set  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from . import procfs
 from .job import monotonic, wait_until
 from .procfs import send_signal
@@ -36,7 +36,7 @@ class CleanStop(object):
     """The stop of one process. has_unsaved_state: returns whether SIGTERM would do harm at that moment."""
 
     def __init__(self, process, has_unsaved_state):
-        # type: (procfs.Process, Callable[[], bool]) -> None
+        # type: (procfs.Process, t.Callable[[], bool]) -> None
         self.process = process
         self.has_unsaved_state = has_unsaved_state
         self._listeners = self._open_files().intersection(procfs.listeners(process.pid))
@@ -52,7 +52,7 @@ class CleanStop(object):
         send_signal(self.process, signal.SIGINT)
 
     def await_signal(self, is_sent, limit):
-        # type: (Callable[[], bool], float) -> bool
+        # type: (t.Callable[[], bool], float) -> bool
         """Wait while the server serves, and its manager has not signaled it yet. Return False after limit seconds."""
         deadline = monotonic() + limit
         while not self._exits_soon() and self._listens() and not is_sent():
@@ -84,6 +84,6 @@ class CleanStop(object):
         return self._listeners.issubset(self._open_files())
 
     def _open_files(self):
-        # type: () -> Set[str]
+        # type: () -> set[str]
         targets = procfs.try_inspect(self.process.pid, "fd", procfs.descriptors) or {}
         return set(targets.values())

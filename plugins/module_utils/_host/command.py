@@ -16,7 +16,7 @@ import subprocess
 import threading
 import time
 
-from .._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from . import procfs
 from .activity import SAMPLE_PAUSE, io_mebibytes, process_tree
 from .progress import Deadline
@@ -48,14 +48,14 @@ PROXIES = [
 
 
 def run_with_proxies(argv):
-    # type: (List[str]) -> Result
+    # type: (list[str]) -> Result
     """Run a package manager, which may need the node's proxy settings to reach its repositories."""
     proxies = {name: os.environ[name] for name in PROXIES if name in os.environ}
     return run_command(argv, proxies, stall_timeout=REPOSITORY_STALL_SECONDS)
 
 
 def run_command(argv, environ=None, data=None, account=None, stall_timeout=None):
-    # type: (List[str], Optional[Dict[str, str]], Optional[str], Any, Optional[float]) -> Result
+    # type: (list[str], t.Optional[dict[str, str]], t.Optional[str], t.Any, t.Optional[float]) -> Result
     """Run argv without a shell, in the C locale, with a clean environment plus environ. data is its standard input.
 
     account is the Account to run as. After stall_timeout seconds without I/O, the command is terminated and the exit
@@ -86,7 +86,7 @@ def run_command(argv, environ=None, data=None, account=None, stall_timeout=None)
 
 @contextlib.contextmanager
 def _watchdog(process, stall_timeout):
-    # type: (Any, Optional[float]) -> Iterator[threading.Event]
+    # type: (t.Any, t.Optional[float]) -> t.Iterator[threading.Event]
     """Yield an event that is set if the process was terminated for lack of progress."""
     stalled = threading.Event()
     ended = threading.Event()
@@ -113,7 +113,7 @@ def _end_tree(pid, ended):
     # type: (int, threading.Event) -> None
     """Terminate a command and its descendants, and kill those that remain. ended is set when its output is closed."""
     # A wrapper may not pass signals on, as timeout(1) of uutils with a limit of 0 (uutils/coreutils#10234).
-    members = []  # type: List[procfs.Process]
+    members = []  # type: list[procfs.Process]
     for number in (signal.SIGTERM, signal.SIGKILL):
         for member_pid in process_tree(pid):
             member = procfs.process(member_pid)

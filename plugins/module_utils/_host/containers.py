@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import re
 
-from .._typing import Any, Callable, List  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from . import procfs
 
 CONTAINER_CGROUP = r"(docker|libpod)[-/](?:payload-)?([0-9a-f]{64})"
@@ -20,7 +20,7 @@ ERLANG = "beam.smp"
 
 
 def names(program, run, proc="/proc"):
-    # type: (str, Callable[[List[str]], Any], str) -> List[str]
+    # type: (str, t.Callable[[list[str]], t.Any], str) -> list[str]
     """Return the sorted names of the containers that have a process of the program."""
     processes = procfs.find(program, proc, contained=True)
     servers = [process for process in processes if program != ERLANG or _is_couchdb(process["args"])]
@@ -28,13 +28,13 @@ def names(program, run, proc="/proc"):
 
 
 def _is_couchdb(args):
-    # type: (List[str]) -> bool
+    # type: (list[str]) -> bool
     """Return whether an Erlang process is CouchDB's, whose paths are among its arguments. It may be RabbitMQ's."""
     return any("couch" in argument for argument in args)
 
 
 def _container_name(pid, run, proc):
-    # type: (int, Callable[[List[str]], Any], str) -> str
+    # type: (int, t.Callable[[list[str]], t.Any], str) -> str
     """Return the name of a process's container, else its short id, else "of process PID"."""
     unknown = "of process {0}".format(pid)
     containers = re.findall(CONTAINER_CGROUP, "/".join(procfs.units(pid, proc)))

@@ -18,8 +18,8 @@ import os
 import shutil
 import stat
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from .._typing import Any, Dict, List  # noqa: F401
 from .files import digest_of, remove_file
 from .store import read_json, replace
 
@@ -31,7 +31,7 @@ CLEANED = "cleaned.json"
 
 
 def regular_files(path, follow=False):
-    # type: (str, bool) -> List[str]
+    # type: (str, bool) -> list[str]
     """Return the regular files at or below path, in order. Sockets, pipes and links are not data.
 
     With follow, path itself may be a link.
@@ -40,7 +40,7 @@ def regular_files(path, follow=False):
         return []
     if os.path.isfile(path):
         return [path]
-    files = []  # type: List[str]
+    files = []  # type: list[str]
     if os.path.isdir(path):
         for name in sorted(os.listdir(path)):
             files += regular_files(os.path.join(path, name))
@@ -48,13 +48,13 @@ def regular_files(path, follow=False):
 
 
 def read(dest):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return a backup's manifest, or {} if the backup is incomplete."""
     return read_json(os.path.join(dest, MANIFEST))
 
 
 def verify(dest):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Verify every file of a backup and return its manifest.
 
     Raises FleetError for the first missing or modified file.
@@ -82,7 +82,7 @@ def retire_attempt(directory, attempt):
 
 
 def keep(paths, dest, follow=False):
-    # type: (List[str], str, bool) -> Dict[str, Any]
+    # type: (list[str], str, bool) -> dict[str, t.Any]
     """Back up the regular files at or below paths to the new directory dest, and return the manifest.
 
     Missing paths are listed as absent. dest appears atomically, and an interrupted dest.partial is replaced. Raises
@@ -97,11 +97,11 @@ def keep(paths, dest, follow=False):
     partial = dest.rstrip("/") + ".partial"
     shutil.rmtree(partial, ignore_errors=True)
     os.makedirs(partial, 0o700)
-    entries = []  # type: List[Dict[str, Any]]
+    entries = []  # type: list[dict[str, t.Any]]
     for top in paths:
         entries += [_copy(path, partial) for path in regular_files(top, follow)]
     absent = [path for path in paths if not os.path.exists(path)]
-    manifest = {"files": entries, "absent": absent}  # type: Dict[str, Any]
+    manifest = {"files": entries, "absent": absent}  # type: dict[str, t.Any]
     manifest_text = json.dumps(manifest, indent=1, sort_keys=True)
     replace(os.path.join(partial, MANIFEST), manifest_text.encode("ascii"), durable=True)
     verify(partial)
@@ -112,7 +112,7 @@ def keep(paths, dest, follow=False):
 
 
 def _copy(path, dest):
-    # type: (str, str) -> Dict[str, Any]
+    # type: (str, str) -> dict[str, t.Any]
     """Copy a file to its own path below dest, and return its entry in the manifest."""
     copy = os.path.join(dest, path.lstrip("/"))
     if not os.path.isdir(os.path.dirname(copy)):

@@ -17,7 +17,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from .._typing import Dict, Iterator, List, Tuple  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from .paths import matches, os_path
 from .procfs import read_text, unescaped
 
@@ -36,7 +36,7 @@ DIRECT_MAP = "/-"
 
 
 def declarations():
-    # type: () -> Dict[str, str]
+    # type: () -> dict[str, str]
     """Return the file that declares each mount point. Both are in the form of the os module, and may be links."""
     found = {}
     for point, path in list(_of_autofs()) + list(_of_systemd()) + list(_of_fstab()):
@@ -46,14 +46,14 @@ def declarations():
 
 
 def _of_fstab():
-    # type: () -> Iterator[Tuple[str, str]]
+    # type: () -> t.Iterator[tuple[str, str]]
     path = os.path.join(ROOT, FSTAB)
     for row in _rows(path):
         yield unescaped(row[1]), path
 
 
 def _of_systemd():
-    # type: () -> Iterator[Tuple[str, str]]
+    # type: () -> t.Iterator[tuple[str, str]]
     for directory in UNITS:
         for path in matches(ROOT, directory + "/*mount"):
             name, suffix = os.path.splitext(os.path.basename(path))
@@ -72,7 +72,7 @@ def _point_of_unit(name):
 
 
 def _of_autofs():
-    # type: () -> Iterator[Tuple[str, str]]
+    # type: () -> t.Iterator[tuple[str, str]]
     for pattern in AUTOFS_MASTERS:
         for master in matches(ROOT, pattern):
             for row in _rows(master):
@@ -86,7 +86,7 @@ def _of_autofs():
 
 
 def _rows(path):
-    # type: (str) -> List[List[str]]
+    # type: (str) -> list[list[str]]
     """Return the columns of each line that has at least two, and is no comment."""
     rows = [re.findall(r"[^ \t\r]+", line) for line in read_text(path).split("\n")]
     return [row for row in rows if len(row) > 1 and not row[0].startswith("#")]

@@ -14,7 +14,7 @@ __metaclass__ = type
 
 import os
 
-from .._typing import Callable, List, Set  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from . import files, links, procfs
 from .command import Result  # noqa: F401
 from .unit_files import words
@@ -27,7 +27,7 @@ class Dependents(object):
     """The dependent units of one service. path: the file for their names."""
 
     def __init__(self, unit, path, run):
-        # type: (str, str, Callable[..., Result]) -> None
+        # type: (str, str, t.Callable[..., Result]) -> None
         self._unit = unit
         self._path = path
         self._run = run
@@ -52,7 +52,7 @@ class Dependents(object):
             files.remove_file(self._path)
 
     def remembered(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the units that start() will start."""
         return procfs.read_text(self._path).split()
 
@@ -61,8 +61,8 @@ class Dependents(object):
         return self._run(["systemctl", "is-active", "--", unit]).rc == 0
 
     def _all(self):
-        # type: () -> Set[str]
-        found = set()  # type: Set[str]
+        # type: () -> set[str]
+        found = set()  # type: set[str]
         pending = [self._unit]
         while pending:
             shown = self._run(["systemctl", "show", "--property", STOPPED_WITH_IT, "--", pending.pop()]).out

@@ -14,7 +14,6 @@ __metaclass__ = type
 
 import os
 
-from .._typing import List  # noqa: F401
 from . import files, links
 from .paths import list_dir
 
@@ -33,7 +32,7 @@ def remove(copy, original):
 
 
 def has_unique_file(path, others):
-    # type: (str, List[str]) -> bool
+    # type: (str, list[str]) -> bool
     """Return whether a tree has a file that none of the other trees has. Our temporary files do not count."""
     if files.is_directory(path):
         for name in list_dir(path):

@@ -11,7 +11,6 @@ __metaclass__ = type
 import re
 
 from .._errors import FleetError
-from .._typing import List  # noqa: F401
 from .command import Result  # noqa: F401
 from .urls import mask_urls
 
@@ -44,7 +43,7 @@ SIGNAL_DISTANCE = 5
 
 
 def excerpt(lines, count):
-    # type: (List[str], int) -> List[str]
+    # type: (list[str], int) -> list[str]
     """Return count lines of a log: the beginning of its last crash report, or else its end."""
     lines = [line for line in lines if line.strip()]
     crashes = [number for number, line in enumerate(lines) if CRASH.match(line)]
@@ -55,7 +54,7 @@ def excerpt(lines, count):
 
 
 def error_line(lines):
-    # type: (List[str]) -> str
+    # type: (list[str]) -> str
     """Return the line that explains a failure, or "".
 
     An error of dpkg or a crash report comes before ERROR_PATTERNS. Of several matching lines, the first counts: later
@@ -84,7 +83,7 @@ def failure_text(result):
 
 
 def _with_continuation(lines, number):
-    # type: (List[str], int) -> str
+    # type: (list[str], int) -> str
     """Return a line, with the indented line that follows its colon. CouchDB logs the cause of a failed start that way."""
     line = lines[number].strip()
     is_indented_next = number + 1 < len(lines) and lines[number + 1][0].isspace()
@@ -94,7 +93,7 @@ def _with_continuation(lines, number):
 
 
 def _crash_reason(lines, number):
-    # type: (List[str], int) -> str
+    # type: (list[str], int) -> str
     """Return the first line of a Go crash report, with the line that names the signal if there is one."""
     for line in lines[number + 1 : number + 1 + SIGNAL_DISTANCE]:
         if SIGNAL.match(line):
@@ -103,7 +102,7 @@ def _crash_reason(lines, number):
 
 
 def _dpkg_error(lines, number):
-    # type: (List[str], int) -> str
+    # type: (list[str], int) -> str
     """Return the error of dpkg on this line, after its cause."""
     sentences = [line.strip().rstrip(".") for line in _dpkg_cause(lines[:number])]
     sentences.append(_dpkg_message(lines[number], lines[number + 1 :]))
@@ -111,9 +110,9 @@ def _dpkg_error(lines, number):
 
 
 def _dpkg_cause(preceding):
-    # type: (List[str]) -> List[str]
+    # type: (list[str]) -> list[str]
     """Return the lines before an error that explain it: the unmet dependency, or the last output of a script."""
-    since_progress = []  # type: List[str]
+    since_progress = []  # type: list[str]
     for line in preceding:
         if DPKG_PROGRESS.match(line):
             since_progress = []
@@ -125,7 +124,7 @@ def _dpkg_cause(preceding):
 
 
 def _dpkg_message(first_line, following):
-    # type: (str, List[str]) -> str
+    # type: (str, list[str]) -> str
     """Return the text of an error: the rest of its first line, and the indented lines that follow."""
     parts = []
     rest = DPKG_ERROR.sub("", first_line).strip()

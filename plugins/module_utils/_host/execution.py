@@ -13,8 +13,8 @@ import os
 import stat
 import tempfile
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from .._typing import Iterator, List  # noqa: F401
 from . import files, links
 from .paths import free_space, list_dir
 
@@ -41,7 +41,7 @@ def is_executable(path):
 
 @contextlib.contextmanager
 def runnable(path):
-    # type: (str) -> Iterator[str]
+    # type: (str) -> t.Iterator[str]
     """Yield the path of a binary, or of a temporary copy if its file system is mounted noexec."""
     if not (os.path.isfile(path) and is_noexec(path)):
         yield path
@@ -64,7 +64,7 @@ def _copy(path, copy):
 
 @contextlib.contextmanager
 def self_extracting(argv):
-    # type: (List[str]) -> Iterator[List[str]]
+    # type: (list[str]) -> t.Iterator[list[str]]
     """Yield a command that works although it runs what it unpacks in the temporary directory."""
     if not is_noexec(TEMPORARY):
         yield argv

@@ -24,8 +24,8 @@ import os
 import shutil
 import stat
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from .._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from . import links
 
 NEW = ".dbfleet-new"
@@ -50,21 +50,21 @@ def digest_of(path):
 
 
 def properties(path):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return a file's digest, owner and mode."""
     info = os.stat(path)
     return {"sha256": digest_of(path), "uid": info.st_uid, "gid": info.st_gid, "mode": stat.S_IMODE(info.st_mode)}
 
 
 def ownership(path):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return a path with its owner and mode, for restore_owner()."""
     info = os.stat(path)
     return {"path": path, "uid": info.st_uid, "gid": info.st_gid, "mode": stat.S_IMODE(info.st_mode)}
 
 
 def restore_owner(wanted):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Restore a directory's recorded owner and mode; return whether they had changed.
 
     wanted is a result of ownership() with the key below. If that is true, the entries below the directory that have its
@@ -86,7 +86,7 @@ def restore_owner(wanted):
 
 
 def _chown_tree(directory, old_owner, new_owner, seen):
-    # type: (str, Tuple[int, int], Tuple[int, int], Set[Tuple[int, int]]) -> None
+    # type: (str, tuple[int, int], tuple[int, int], set[tuple[int, int]]) -> None
     """Give old_owner's entries below a directory to new_owner. seen: device and inode of the directories visited."""
     new_uid, new_gid = new_owner
     for name in os.listdir(directory):
@@ -116,7 +116,7 @@ def close_on_exec(descriptor):
 
 @contextlib.contextmanager
 def replacing(path, suffix=NEW, mode=0o600, durable=True):
-    # type: (str, str, int, bool) -> Iterator[Any]
+    # type: (str, str, int, bool) -> t.Iterator[t.Any]
     """Yield a new file, path + suffix, that atomically replaces path unless the block fails.
 
     durable flushes it to disk first. The umask applies to mode. In a directory that a service can write to, use
@@ -139,7 +139,7 @@ def replacing(path, suffix=NEW, mode=0o600, durable=True):
 
 
 def replace_file(source, dest, uid, gid, mode, mtime=None):
-    # type: (str, str, int, int, int, Optional[float]) -> None
+    # type: (str, str, int, int, int, t.Optional[float]) -> None
     """Atomically replace dest, or the target of that link, with a copy of source.
 
     Only root can read the copy until it has its owner and mode. mtime defaults to now.
@@ -149,7 +149,7 @@ def replace_file(source, dest, uid, gid, mode, mtime=None):
 
 
 def write_file(stream, dest, owner, mtime=None):
-    # type: (Any, str, Tuple[int, int, int], Optional[float]) -> None
+    # type: (t.Any, str, tuple[int, int, int], t.Optional[float]) -> None
     """Like replace_file(), with the content of a stream. owner: uid, gid and mode."""
     uid, gid, mode = owner
     with links.inside(links.resolve(dest)) as safe, replacing(safe) as target:
@@ -217,7 +217,7 @@ def copy_settled(source, target, before):
 
 
 def _copy(source, target, before):
-    # type: (str, str, Optional[float]) -> None
+    # type: (str, str, t.Optional[float]) -> None
     """Copy as copy_settled() does, or as copy_entry() if before is None. Both paths are in held directories."""
     copies_everything = before is None
     try:
@@ -237,7 +237,7 @@ def _copy(source, target, before):
 
 
 def _copy_content(origin, target, before):
-    # type: (str, str, Optional[float]) -> None
+    # type: (str, str, t.Optional[float]) -> None
     """Copy a held file or directory. Only root can read the copy until it is complete."""
     info = os.stat(origin)
     if stat.S_ISDIR(info.st_mode):
@@ -262,7 +262,7 @@ def _copy_metadata(held, info):
 
 
 def mirror_entry(source, target, settled=None):
-    # type: (str, str, Optional[float]) -> None
+    # type: (str, str, t.Optional[float]) -> None
     """Make target identical to source. A directory is updated in place, because it may be a mount point.
 
     Files last modified before the Unix time settled are skipped if their size and mtime match.
@@ -272,7 +272,7 @@ def mirror_entry(source, target, settled=None):
 
 
 def _mirror(source, target, settled):
-    # type: (str, str, Optional[float]) -> None
+    # type: (str, str, t.Optional[float]) -> None
     """Mirror one entry. Both paths are in held directories."""
     info = os.lstat(source)
     if stat.S_ISDIR(info.st_mode):
@@ -289,7 +289,7 @@ def _mirror(source, target, settled):
 
 
 def _mirror_directory(source, target, settled, info):
-    # type: (str, str, Optional[float], os.stat_result) -> None
+    # type: (str, str, t.Optional[float], os.stat_result) -> None
     if not is_directory(target):
         _remove(target)
         os.mkdir(target, 0o700)
@@ -304,7 +304,7 @@ def _mirror_directory(source, target, settled, info):
 
 
 def _has_settled_copy(info, target, settled):
-    # type: (os.stat_result, str, Optional[float]) -> bool
+    # type: (os.stat_result, str, t.Optional[float]) -> bool
     """Return whether a file was last modified before settled, and target has its size, mode, owner and mtime."""
     if settled is None or info.st_mtime >= settled:
         return False
@@ -353,7 +353,7 @@ def _remove(path):
 
 
 def tree_listing(path):
-    # type: (str) -> List[List[Any]]
+    # type: (str) -> list[list[t.Any]]
     """Return a sorted listing of path and all below it, or [] if it does not exist. Backups store these rows:
 
     [NAME, "file", DIGEST, UID, GID, MODE], [NAME, "folder", "", UID, GID, MODE] or [NAME, "link", TARGET, UID, GID]
@@ -364,7 +364,7 @@ def tree_listing(path):
 
 
 def _listing(path, name):
-    # type: (str, str) -> List[List[Any]]
+    # type: (str, str) -> list[list[t.Any]]
     """Return the rows of path and all below it. name is its path relative to the top of the listing."""
     info = os.lstat(path)
     mode = stat.S_IMODE(info.st_mode)

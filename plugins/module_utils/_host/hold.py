@@ -19,7 +19,7 @@ import os
 import signal
 import subprocess
 
-from .._typing import Any, Callable, List, Optional  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from . import files, links, procfs
 from .command import PATH
 
@@ -38,10 +38,10 @@ class UnitHold(object):
     """Drop-ins in a unit's directory below /run. If this process is killed, a companion process removes them."""
 
     def __init__(self, directory, reload_units):
-        # type: (str, Callable[[], Any]) -> None
+        # type: (str, t.Callable[[], t.Any]) -> None
         self._directory = directory
         self._reload = reload_units
-        self._companion = None  # type: Any
+        self._companion = None  # type: t.Any
 
     def _path(self, suffix):
         # type: (str) -> str
@@ -60,7 +60,7 @@ class UnitHold(object):
             os.symlink("/proc/{0}".format(self._companion.pid), self._path(".alive"))
 
     def outlast(self, pid):
-        # type: (Optional[int]) -> None
+        # type: (t.Optional[int]) -> None
         """Stay in force while the package manager with this pid runs, whose scripts survive a kill of this process.
 
         A pid of None cancels that.
@@ -75,7 +75,7 @@ class UnitHold(object):
         self._remove([PREFIX + "-*.alive", PREFIX + ".conf"])  # a killed swap of 0.2.0 leaves the second
 
     def add_stop_settings(self, settings):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """Load settings of [Service] for the next stop."""
         self._add(".signal.conf", "Service", settings)
 
@@ -109,7 +109,7 @@ class UnitHold(object):
         self._companion = None
 
     def _add(self, suffix, section, settings):
-        # type: (str, str, List[str]) -> None
+        # type: (str, str, list[str]) -> None
         """Start the companion, and add and load a drop-in. Neither happens twice."""
         if not self._companion:
             self._companion = _spawn(["sh", "-c", CLEAN_UP, PREFIX, str(os.getpid()), self._path("")])
@@ -121,9 +121,9 @@ class UnitHold(object):
         self._reload()
 
     def _remove(self, patterns):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """Remove the files that match the glob patterns, and reload the units if a drop-in was among them."""
-        paths = []  # type: List[str]
+        paths = []  # type: list[str]
         for pattern in patterns:
             paths += glob.glob(os.path.join(self._directory, pattern))
         for path in paths:
@@ -141,7 +141,7 @@ class ScriptHold(object):
     def __init__(self, path):
         # type: (str) -> None
         self.path = path
-        self._companion = None  # type: Any
+        self._companion = None  # type: t.Any
 
     def block(self):
         # type: () -> None
@@ -158,7 +158,7 @@ class ScriptHold(object):
             os.close(descriptor)
 
     def command(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the command that runs the script in spite of the block, or [] if it is not blocked."""
         if not self._companion:
             return []
@@ -176,7 +176,7 @@ class ScriptHold(object):
 
 
 def _spawn(argv, stdin=None):
-    # type: (List[str], Optional[int]) -> Any
+    # type: (list[str], t.Optional[int]) -> t.Any
     """Start a process in its own session, which a signal to this process group does not reach."""
     with open(os.devnull, "r+b") as nothing:
         # ansible-test prefers AnsibleModule.run_command, but this code also runs without a module.
@@ -192,7 +192,7 @@ def _spawn(argv, stdin=None):
 
 
 def _kill(process):
-    # type: (Any) -> None
+    # type: (t.Any) -> None
     """Kill a companion with its process group, unless it is None or has ended."""
     if process and process.poll() is None:
         os.killpg(process.pid, signal.SIGKILL)

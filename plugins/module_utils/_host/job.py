@@ -23,7 +23,7 @@ import sys
 import time
 import traceback
 
-from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from .command import PATH
 from .files import close_on_exec
 from .store import native, read_json
@@ -45,7 +45,7 @@ def monotonic():
 
 
 def wait_until(condition, seconds, sleep=time.sleep, pause=PAUSE):
-    # type: (Callable[[], Any], float, Callable[[float], Any], float) -> Any
+    # type: (t.Callable[[], t.Any], float, t.Callable[[float], t.Any], float) -> t.Any
     """Poll until condition() is true or the time is up, and return its last value."""
     deadline = monotonic() + seconds
     slept = 0.0  # counted too, because the clock of Python 2.7 can be set back
@@ -58,7 +58,7 @@ def wait_until(condition, seconds, sleep=time.sleep, pause=PAUSE):
 
 
 def fork(action):
-    # type: (Callable[[], None]) -> int
+    # type: (t.Callable[[], None]) -> int
     """Run action in a child process, which exits afterwards, and return its pid."""
     child = os.fork()
     if not child:
@@ -72,7 +72,7 @@ def fork(action):
 
 
 def detach(action, log):
-    # type: (Callable[[], None], str) -> None
+    # type: (t.Callable[[], None], str) -> None
     """Run action in a daemon process, which inherits the caller's locks but not its terminal. It writes to log."""
 
     def start_session():
@@ -101,7 +101,7 @@ def _become_daemon(log):
 
 
 def launch(argv, log, environ=None):
-    # type: (List[str], str, Optional[Dict[str, str]]) -> subprocess.Popen[bytes]
+    # type: (list[str], str, t.Optional[dict[str, str]]) -> subprocess.Popen[bytes]
     """Start argv without waiting, with its output in the file log. environ adds to a clean environment."""
     env = {"PATH": PATH, "LC_ALL": "C", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
     env.update(environ or {})
@@ -130,7 +130,7 @@ def _default_sigpipe():
 
 
 def finish(process, limit, clock=monotonic, sleep=time.sleep):
-    # type: (Any, float, Any, Any) -> Optional[int]
+    # type: (t.Any, float, t.Any, t.Any) -> t.Optional[int]
     """Wait for a process and return its exit code, or None after limit seconds."""
     begun = clock()
     while process.poll() is None:
@@ -160,15 +160,15 @@ class Lock(object):
     def __init__(self, path):
         # type: (str) -> None
         self.path = path
-        self._descriptor = None  # type: Optional[int]
+        self._descriptor = None  # type: t.Optional[int]
 
     def take(self, holder, seconds=PROBE_SECONDS, sleep=time.sleep):
-        # type: (Dict[str, Any], float, Callable[[float], Any]) -> bool
+        # type: (dict[str, t.Any], float, t.Callable[[float], t.Any]) -> bool
         """Take the lock and record its holder, or return False after so many seconds."""
         return wait_until(lambda: self._try_to_take(holder), seconds, sleep)
 
     def _try_to_take(self, holder):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         descriptor = os.open(self.path, os.O_RDWR | os.O_CREAT, 0o600)
         close_on_exec(descriptor)
         if not try_flock(descriptor):
@@ -180,7 +180,7 @@ class Lock(object):
         return True
 
     def holder(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return what the last holder recorded, also if it has ended, or {}."""
         return read_json(self.path)
 
@@ -223,7 +223,7 @@ class Log(object):
             return native(source.read().decode("utf-8", "replace"))
 
     def tail(self, position, count=10):
-        # type: (int, int) -> List[str]
+        # type: (int, int) -> list[str]
         """Return the last non-empty lines of the output since a position."""
         if not os.path.exists(self.path):
             return []

@@ -14,9 +14,9 @@ import json
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._product_names import HAPROXY, concerns
-from .._typing import Any, Dict, List  # noqa: F401
 
 NAME = "journal.jsonl"
 STATES = ["started", "ok", "failed", "skipped", "note"]
@@ -34,14 +34,14 @@ ARGUMENTS = {
     "locked": {"type": "bool", "default": False},
     "once": {"type": "bool", "default": False},
     "write": {"type": "bool", "default": True},
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 
 MASK = "***"
 SECRET = re.compile(r"password|secret|token", re.IGNORECASE)
 
 
 def mask_secrets(data):
-    # type: (Any) -> Any
+    # type: (t.Any) -> t.Any
     """Recursively mask the values whose keys suggest a secret."""
     if isinstance(data, dict):
         return {key: MASK if SECRET.search(str(key)) else mask_secrets(value) for key, value in data.items()}
@@ -51,7 +51,7 @@ def mask_secrets(data):
 
 
 def entry(run_id, phase, state, detail, data, now):
-    # type: (str, str, str, str, Dict[str, Any], float) -> Dict[str, Any]
+    # type: (str, str, str, str, dict[str, t.Any], float) -> dict[str, t.Any]
     """Return a line of the journal. Its event is started, ended or note; an ended phase has a status."""
     has_ended = state in ("ok", "failed", "skipped")
     return {
@@ -66,7 +66,7 @@ def entry(run_id, phase, state, detail, data, now):
 
 
 def append(path, line):
-    # type: (str, Dict[str, Any]) -> None
+    # type: (str, dict[str, t.Any]) -> None
     """Append one entry to the journal and flush it to disk.
 
     A single locked write keeps concurrent lines apart. A partial line from a crash is terminated and left in place.
@@ -84,7 +84,7 @@ def append(path, line):
 
 
 def read_journal(path):
-    # type: (str) -> List[Dict[str, Any]]
+    # type: (str) -> list[dict[str, t.Any]]
     """Return the journal's entries, oldest first, without partial lines. A missing journal is empty."""
     if not os.path.exists(path):
         return []
@@ -94,13 +94,13 @@ def read_journal(path):
 
 
 def entries_of(state_dir, product):
-    # type: (str, str) -> List[Dict[str, Any]]
+    # type: (str, str) -> list[dict[str, t.Any]]
     """Return the entries that may be about a product, oldest first."""
     return [entry for entry in read_journal(os.path.join(state_dir, NAME)) if is_about(entry, product)]
 
 
 def is_about(line, product):
-    # type: (Dict[str, Any], str) -> bool
+    # type: (dict[str, t.Any], str) -> bool
     """Return whether an entry may be about a product. Before 0.7.0, only those of an upgrade showed theirs."""
     data = line.get("data") or {}
     name = data.get("product") or data.get("change")
@@ -131,7 +131,7 @@ def _write_all_or_nothing(descriptor, path, size, text):
 
 
 def _parse(line):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return the entry on a line, or {} if the line is not a JSON object."""
     try:
         parsed = json.loads(line)
@@ -143,7 +143,7 @@ def _parse(line):
 
 
 def last_of_change(state_dir, run_id):
-    # type: (str, str) -> Dict[str, Any]
+    # type: (str, str) -> dict[str, t.Any]
     """Return a run's last entry about its change of the node, or {}."""
     for entry in reversed(read_journal(os.path.join(state_dir, NAME))):
         if entry.get("run_id") == run_id and entry.get("phase") not in ("stage", "health"):

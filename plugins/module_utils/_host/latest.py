@@ -14,8 +14,8 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._product_names import product_of
-from .._typing import Any, Callable, Dict, Mapping  # noqa: F401
 from .files import remove_file
 from .store import read_json, write_json
 
@@ -24,7 +24,7 @@ class Latest(object):
     """One product's record. Without a product, it is the host's. owner_of(record) returns a record's product, or ""."""
 
     def __init__(self, state_dir, name, product, owner_of):
-        # type: (str, str, str, Callable[[Dict[str, Any]], str]) -> None
+        # type: (str, str, str, t.Callable[[dict[str, t.Any]], str]) -> None
         self._stem = os.path.join(state_dir, name)
         self._product = product
         self._owner_of = owner_of
@@ -40,11 +40,11 @@ class Latest(object):
         return self._kept_path(self._product)
 
     def read(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         return read_json(self.path())
 
     def write(self, record, durable=False):
-        # type: (Dict[str, Any], bool) -> None
+        # type: (dict[str, t.Any], bool) -> None
         other = self._other_owner()
         if other:
             os.rename(self.host_path, self._kept_path(other))
@@ -85,6 +85,6 @@ def restore(state_dir, product):
 
 
 def restored_product(record):
-    # type: (Mapping[str, Any]) -> str
+    # type: (t.Mapping[str, t.Any]) -> str
     """Return the product that the record of a restore is about, or ""."""
     return product_of(record.get("manifest", {}).get("product"))

@@ -19,8 +19,8 @@ import errno
 import os
 import stat
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from .._typing import Any, Iterator, List, Set  # noqa: F401
 
 MAX_LINKS = 40
 DESCRIPTORS = "/proc/self/fd"
@@ -67,11 +67,11 @@ def _owner(path):
 
 
 def unsafe(paths):
-    # type: (List[str]) -> List[FleetError]
+    # type: (list[str]) -> list[FleetError]
     """Return the error for each link that resolve() refuses, in these paths or below them."""
     errors = {}
     pending = list(paths)
-    searched = set()  # type: Set[str]
+    searched = set()  # type: set[str]
     while pending:
         try:
             path = resolve(pending.pop())
@@ -90,7 +90,7 @@ def unsafe(paths):
 
 @contextlib.contextmanager
 def held(path, follow=True):
-    # type: (str, bool) -> Iterator[str]
+    # type: (str, bool) -> t.Iterator[str]
     """Yield a path that keeps naming this file or directory.
 
     Without follow, the path must be below a held one, and not a link.
@@ -114,7 +114,7 @@ def held(path, follow=True):
 
 @contextlib.contextmanager
 def inside(path):
-    # type: (str) -> Iterator[str]
+    # type: (str) -> t.Iterator[str]
     """Yield the path with its directory held. Its last component may still be a link."""
     directory, name = os.path.split(path.rstrip(os.sep))
     with held(directory or os.curdir) as pinned:
@@ -122,7 +122,7 @@ def inside(path):
 
 
 def create(path, mode=0o600):
-    # type: (str, int) -> Any
+    # type: (str, int) -> t.Any
     """Return a new file for writing, in place of any file or link of that name."""
     with inside(path) as safe:
         if os.path.lexists(safe):
@@ -154,7 +154,7 @@ def make_dirs(path, mode):
 
 
 def tree(path):
-    # type: (str) -> Iterator[str]
+    # type: (str) -> t.Iterator[str]
     """Yield an entry and all below it, children first, each in a held directory. Links are not followed."""
     if stat.S_ISDIR(os.lstat(path).st_mode):
         with held(path, follow=False) as directory:

@@ -25,8 +25,8 @@ import shutil
 import stat
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from .._typing import Any, Dict, Optional  # noqa: F401
 from . import links
 from .job import try_flock, wait_until
 from .journal import NAME as JOURNAL
@@ -54,7 +54,7 @@ ARGUMENTS = {
     "takeover_from": {"type": "str"},
     "controller": {"type": "dict"},
     "user": {"type": "str"},
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 
 
 def private_dir(path):
@@ -73,7 +73,7 @@ def private_dir(path):
 
 
 def read(state_dir):
-    # type: (str) -> Optional[Dict[str, Any]]
+    # type: (str) -> t.Optional[dict[str, t.Any]]
     """Return the lock, or None. An unreadable file counts as the lock of an unknown run."""
     path = os.path.join(state_dir, NAME)
     if not os.path.exists(path):
@@ -109,7 +109,7 @@ def is_lost(state_dir, run_id):
 
 
 def last_heartbeat(state_dir, lock):
-    # type: (str, Dict[str, Any]) -> float
+    # type: (str, dict[str, t.Any]) -> float
     """Return the time of the holder's last renewal or journal entry, by the node's clock."""
     journal = os.path.join(state_dir, JOURNAL)
     journal_written = os.path.getmtime(journal) if os.path.exists(journal) else 0.0
@@ -118,7 +118,7 @@ def last_heartbeat(state_dir, lock):
 
 
 def is_unfinished(state_dir, lock):
-    # type: (str, Dict[str, Any]) -> bool
+    # type: (str, dict[str, t.Any]) -> bool
     """Return whether the holder has begun to change the node and not finished, or took over from such a run."""
     entry = last_of_change(state_dir, lock["run_id"])
     if entry:
@@ -127,13 +127,13 @@ def is_unfinished(state_dir, lock):
 
 
 def is_ours(lock, claim):
-    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> bool
     """Return whether the lock has the claim's run id and process. Run ids alone need not be unique."""
     return lock.get("run_id") == claim["run_id"] and lock.get("controller") == claim["controller"]
 
 
 def acquire(state_dir, claim, now, takeover_from=None, break_lock=False, check_mode=False):
-    # type: (str, Dict[str, Any], float, Optional[str], bool, bool) -> Dict[str, Any]
+    # type: (str, dict[str, t.Any], float, t.Optional[str], bool, bool) -> dict[str, t.Any]
     """Acquire or renew the lock for claim (run_id, target, path, controller, user).
 
     A takeover succeeds only if the run takeover_from still holds the lock. A refusal is a FleetError with held_by, and
@@ -173,7 +173,7 @@ def loss(cause):
 
 
 def release(state_dir, claim, check_mode=False):
-    # type: (str, Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (str, dict[str, t.Any], bool) -> dict[str, t.Any]
     """Release the lock if the claim's run holds it."""
     if not os.path.isdir(state_dir):
         return _result(changed=False, lock=None)
@@ -191,13 +191,13 @@ def release(state_dir, claim, check_mode=False):
 
 
 def _result(changed, lock, resumed=False, former=None):
-    # type: (bool, Optional[Dict[str, Any]], bool, Optional[Dict[str, Any]]) -> Dict[str, Any]
+    # type: (bool, t.Optional[dict[str, t.Any]], bool, t.Optional[dict[str, t.Any]]) -> dict[str, t.Any]
     """Return the module's result. lock: the one that exists afterwards. former: the one that was taken or released."""
     return {"changed": changed, "lock": lock, "resumed": resumed, "former": former}
 
 
 def _acquisition(lock, state_dir, claim, now, takeover_from, break_lock):
-    # type: (Optional[Dict[str, Any]], str, Dict[str, Any], float, Optional[str], bool) -> Dict[str, Any]
+    # type: (t.Optional[dict[str, t.Any]], str, dict[str, t.Any], float, t.Optional[str], bool) -> dict[str, t.Any]
     """Return the result of acquiring the lock, given the present one. Raises FleetError if another run holds it."""
     new_lock = dict(claim, acquired=round(now, 3), renewed=round(now, 3))
     if lock is None:
@@ -223,7 +223,7 @@ def _acquisition(lock, state_dir, claim, now, takeover_from, break_lock):
 
 
 def _refusal(lock, age, unfinished):
-    # type: (Dict[str, Any], float, bool) -> FleetError
+    # type: (dict[str, t.Any], float, bool) -> FleetError
     return FleetError(
         "The node is locked by {0}".format(holder(lock)),
         "no other run on this node",
@@ -236,7 +236,7 @@ def _refusal(lock, age, unfinished):
 
 
 def _other_target(lock, claim):
-    # type: (Dict[str, Any], Dict[str, Any]) -> FleetError
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> FleetError
     return FleetError(
         "The node was left unfinished by {0}, which no longer runs, and this run targets {1}".format(
             holder(lock), claim["target"]
@@ -250,7 +250,7 @@ def _other_target(lock, claim):
 
 
 def holder(lock):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Describe a lock's run, user, controller, target and start time."""
     if lock.get("unreadable"):
         return "an unreadable lock file"

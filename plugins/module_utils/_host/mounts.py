@@ -11,7 +11,6 @@ __metaclass__ = type
 import collections
 import os
 
-from .._typing import Dict  # noqa: F401
 from . import procfs
 from .paths import free_space, os_path
 
@@ -22,7 +21,7 @@ Mount = collections.namedtuple("Mount", ["point", "device"])
 
 
 def mount_table():
-    # type: () -> Dict[str, str]
+    # type: () -> dict[str, str]
     """Return the file system type of each mount point, whose path is in the form of the os module."""
     return {os_path(point): file_system for point, file_system in procfs.mounts().items()}
 

@@ -12,7 +12,6 @@ import errno
 import os
 
 from .._product_names import concerns
-from .._typing import List  # noqa: F401
 from . import change_record, journal
 from .store import read_json
 
@@ -23,7 +22,7 @@ CHANGE = "change"
 
 
 def left_out(state_dir, product=""):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return what may keep the node out of service until a run ends it: any of CHANGE, HOOKS and DRAIN."""
     causes = []
     join_path = os.path.join(state_dir, "join.json")

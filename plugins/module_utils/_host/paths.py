@@ -17,8 +17,8 @@ import shutil
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from .._typing import Dict, Iterator, List, Optional  # noqa: F401
 from . import links
 
 
@@ -37,7 +37,7 @@ def path_text(path):
 
 
 def list_dir(directory):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the sorted names in a directory, or [] if it does not exist. Raises FleetError if it cannot be read."""
     try:
         return sorted(os.listdir(directory))
@@ -48,7 +48,7 @@ def list_dir(directory):
 
 
 def status(path, follow):
-    # type: (str, bool) -> Optional[os.stat_result]
+    # type: (str, bool) -> t.Optional[os.stat_result]
     """Return the stat result of a path, or None if it does not exist.
 
     Raises FleetError if it cannot be read, and with follow also for a link to nothing.
@@ -63,7 +63,7 @@ def status(path, follow):
 
 @contextlib.contextmanager
 def unless_removed():
-    # type: () -> Iterator[None]
+    # type: () -> t.Iterator[None]
     """Skip the rest of a block if another process has just removed a file that it uses."""
     try:
         yield
@@ -101,7 +101,7 @@ def move_aside(path, directory):
 
 
 def move_matches_aside(directory, pattern):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Move aside what a glob pattern matches below a directory, and return the new paths."""
     paths = matches(directory, pattern)
     if pattern.startswith("*"):
@@ -111,14 +111,14 @@ def move_matches_aside(directory, pattern):
 
 
 def matches(directory, pattern):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return what a glob pattern matches below a directory, sorted."""
     escaped_directory = re.sub(r"([*?[])", r"[\1]", directory)  # Python 2.7 has no glob.escape
     return sorted(glob.glob(os.path.join(escaped_directory, pattern)))
 
 
 def free_space(path):
-    # type: (str) -> Dict[str, int]
+    # type: (str) -> dict[str, int]
     """Return the free and total bytes and the device of the file system for path, which need not exist."""
     while not os.path.exists(path) and path != os.path.dirname(path):
         path = os.path.dirname(path)

@@ -18,7 +18,7 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
-from .._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from .paths import os_path
 
 MASK = "***"
@@ -74,7 +74,7 @@ def read_text(path):
 
 
 def as_owner(directory, read):
-    # type: (str, Callable[[], Any]) -> Any
+    # type: (str, t.Callable[[], t.Any]) -> t.Any
     """Return read(), retrying as the owner of the process directory if root is denied.
 
     In a container without CAP_SYS_PTRACE, only a process's owner can inspect it.
@@ -96,14 +96,14 @@ def as_owner(directory, read):
 
 
 def inspect(pid, name, reader, proc="/proc"):
-    # type: (Any, str, Callable[[str], Any], str) -> Any
+    # type: (t.Any, str, t.Callable[[str], t.Any], str) -> t.Any
     """Return reader("/proc/PID/NAME"). Raise EnvironmentError if the process has exited or access is denied."""
     directory = "{0}/{1}".format(proc, pid)
     return as_owner(directory, lambda: reader(os.path.join(directory, name)))
 
 
 def try_inspect(pid, name, reader, proc="/proc"):
-    # type: (Any, str, Callable[[str], Any], str) -> Any
+    # type: (t.Any, str, t.Callable[[str], t.Any], str) -> t.Any
     """Like inspect(), but return None instead of raising."""
     try:
         return inspect(pid, name, reader, proc)
@@ -112,7 +112,7 @@ def try_inspect(pid, name, reader, proc="/proc"):
 
 
 def variables(path):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     """Read /proc/PID/environ, without masking."""
     environ = {}
     for entry in read(path).split("\0"):
@@ -123,7 +123,7 @@ def variables(path):
 
 
 def descriptors(directory, reader=os.readlink):
-    # type: (str, Callable[[str], Any]) -> Dict[str, Any]
+    # type: (str, t.Callable[[str], t.Any]) -> dict[str, t.Any]
     """Read /proc/PID/fd: the target of each descriptor, by its number."""
     targets = {}
     for number in os.listdir(directory):
@@ -136,7 +136,7 @@ def descriptors(directory, reader=os.readlink):
 
 
 def numbers(text):
-    # type: (str) -> Dict[str, int]
+    # type: (str) -> dict[str, int]
     """Parse the lines with a name and one number, as in /proc/meminfo. Sizes are in bytes."""
     values = {}
     for name, number, kilobytes in re.findall(r"^(\S+?):?\s+(\d+)( kB)?$", text, re.MULTILINE):
@@ -145,7 +145,7 @@ def numbers(text):
 
 
 def sockets(table, state=LISTEN):
-    # type: (str, str) -> Dict[str, Tuple[str, int]]
+    # type: (str, str) -> dict[str, tuple[str, int]]
     """Parse a table of /proc/net: the hexadecimal address and the port of each socket that is in a state.
 
     The keys are the sockets' names in /proc/PID/fd.
@@ -160,18 +160,18 @@ def sockets(table, state=LISTEN):
 
 
 def pids(proc="/proc"):
-    # type: (str) -> List[int]
+    # type: (str) -> list[int]
     return sorted(int(name) for name in os.listdir(proc) if name.isdigit())
 
 
 def command_line(pid, proc="/proc"):
-    # type: (int, str) -> List[str]
+    # type: (int, str) -> list[str]
     """Return the non-empty arguments, without masking; none for a kernel thread or a process that has exited."""
     return [word for word in read_text("{0}/{1}/cmdline".format(proc, pid)).split("\0") if word]
 
 
 def flag_value(args, name):
-    # type: (List[str], str) -> str
+    # type: (list[str], str) -> str
     """Return the value of a flag with one or two dashes, or "". The last one counts."""
     value = ""
     for word, following in zip(args, args[1:] + [""]):
@@ -182,7 +182,7 @@ def flag_value(args, name):
 
 
 def open_files(pid, proc="/proc"):
-    # type: (int, str) -> List[str]
+    # type: (int, str) -> list[str]
     """Return the paths that a process has open or mapped, including deleted files. Raises like inspect()."""
     mapped = [os_path(path) for path in re.findall(r" (/.*)", inspect(pid, "maps", read, proc))]
     opened = inspect(pid, "fd", descriptors, proc).values()
@@ -196,13 +196,13 @@ def original_path(target):
 
 
 def stat(pid, proc="/proc"):
-    # type: (int, str) -> Optional[Stat]
+    # type: (int, str) -> t.Optional[Stat]
     """Parse /proc/PID/stat, or return None if the process is gone."""
     return parse_stat(read_text("{0}/{1}/stat".format(proc, pid)))
 
 
 def parse_stat(text):
-    # type: (str) -> Optional[Stat]
+    # type: (str) -> t.Optional[Stat]
     """Parse the text of /proc/PID/stat, or return None if it is incomplete."""
     # The name is in parentheses, and may itself contain spaces and parentheses.
     after_name = text.rpartition(")")[2]
@@ -217,7 +217,7 @@ def parse_stat(text):
 
 
 def process(pid):
-    # type: (int) -> Optional[Process]
+    # type: (int) -> t.Optional[Process]
     """Identify a process, or return None if it is gone."""
     status = stat(pid)
     if status is None:
@@ -288,7 +288,7 @@ def catches(pid, signal_number):
 
 
 def listeners(pid="self"):
-    # type: (Any) -> Dict[str, int]
+    # type: (t.Any) -> dict[str, int]
     """Return the port of each listening TCP socket in a process's network, by the socket's name in /proc/PID/fd."""
     ports = {}
     for protocol in ("tcp", "tcp6"):
@@ -299,7 +299,7 @@ def listeners(pid="self"):
 
 
 def serving(port):
-    # type: (int) -> Optional[Process]
+    # type: (int) -> t.Optional[Process]
     """Return the process that listens on a TCP port, or None."""
     listening = {name for name, number in listeners().items() if number == port}
     if not listening:
@@ -312,7 +312,7 @@ def serving(port):
 
 
 def of_user(uid, proc="/proc"):
-    # type: (int, str) -> List[int]
+    # type: (int, str) -> list[int]
     """List a user's processes by real or effective id, without zombies."""
     owned = []
     for pid in pids(proc):
@@ -323,9 +323,9 @@ def of_user(uid, proc="/proc"):
 
 
 def mask_args(args):
-    # type: (List[str]) -> List[str]
+    # type: (list[str]) -> list[str]
     """Return a command line without the values of password-like flags and without the passwords in URLs."""
-    masked_args = []  # type: List[str]
+    masked_args = []  # type: list[str]
     follows_secret_flag = False
     for arg in args:
         if follows_secret_flag:
@@ -367,7 +367,7 @@ def group_name(gid):
 
 
 def environment(pid, prefix, proc="/proc"):
-    # type: (int, str, str) -> Optional[Dict[str, str]]
+    # type: (int, str, str) -> t.Optional[dict[str, str]]
     """Return a process's variables that begin with prefix, with secrets masked; None if they cannot be read."""
     environ = try_inspect(pid, "environ", variables, proc)
     if environ is None:
@@ -376,7 +376,7 @@ def environment(pid, prefix, proc="/proc"):
 
 
 def masked(found, prefix):
-    # type: (Dict[str, str], str) -> Dict[str, str]
+    # type: (dict[str, str], str) -> dict[str, str]
     """Return those variables in found that begin with prefix, without secret values and the passwords in URLs."""
     selected = {}
     for name, value in found.items():
@@ -386,7 +386,7 @@ def masked(found, prefix):
 
 
 def find(name, proc="/proc", contained=False):
-    # type: (str, str, bool) -> List[Dict[str, Any]]
+    # type: (str, str, bool) -> list[dict[str, t.Any]]
     """Return the processes whose binary, or interpreted script, has this base name, oldest first.
 
     contained selects those in containers instead of the others.
@@ -400,13 +400,13 @@ def find(name, proc="/proc", contained=False):
 
 
 def _start_order(description):
-    # type: (Dict[str, Any]) -> Tuple[float, int]
+    # type: (dict[str, t.Any]) -> tuple[float, int]
     started = description["started"] or 0  # None if the process has just exited
     return started, description["pid"]
 
 
 def mount_entries(path=None):
-    # type: (Optional[str]) -> List[Mount]
+    # type: (t.Optional[str]) -> list[Mount]
     """Return the mount table, in which a mount hides the earlier ones at its point. proc(5) describes the format."""
     entries = []
     # Only these two separate, because the kernel does not escape the other whitespace of Unicode.
@@ -433,15 +433,15 @@ def unescaped(field):
 
 
 def mounts(path=None):
-    # type: (Optional[str]) -> Dict[str, str]
+    # type: (t.Optional[str]) -> dict[str, str]
     """Return the file system type of each mount point."""
     return {entry.point: entry.type for entry in mount_entries(path)}
 
 
 def units(pid, proc="/proc"):
-    # type: (int, str) -> List[str]
+    # type: (int, str) -> list[str]
     """Return the parts of a process's control groups; the name of its systemd unit is one of them."""
-    parts = []  # type: List[str]
+    parts = []  # type: list[str]
     for line in read_text("{0}/{1}/cgroup".format(proc, pid)).splitlines():
         group_path = line.split(":", 2)[-1]  # the line is HIERARCHY:CONTROLLERS:PATH
         parts += [part for part in group_path.split("/") if part]
@@ -449,7 +449,7 @@ def units(pid, proc="/proc"):
 
 
 def service_unit(pid, proc="/proc"):
-    # type: (int, str) -> Optional[str]
+    # type: (int, str) -> t.Optional[str]
     """Return the name of a process's systemd service, or None."""
     services = [unit for unit in units(pid, proc) if unit.endswith(".service") and not unit.startswith("user@")]
     return services[-1] if services else None
@@ -465,7 +465,7 @@ def _is_contained(pid, proc):
 
 
 def _describe(pid, name, proc):
-    # type: (int, str, str) -> Optional[Dict[str, Any]]
+    # type: (int, str, str) -> t.Optional[dict[str, t.Any]]
     """Return a process's entry in the result of find(), or None unless it runs the program with this base name."""
     args = command_line(pid, proc)
     if not args:
@@ -500,7 +500,7 @@ def _executable(pid, argv0, proc):
 
 
 def _path_named(name, binary, args):
-    # type: (str, str, List[str]) -> Optional[str]
+    # type: (str, str, list[str]) -> t.Optional[str]
     """Return the path of a process's binary or script if it has this base name."""
     if os.path.basename(binary) == name:
         return binary
@@ -517,7 +517,7 @@ def _path_named(name, binary, args):
 
 
 def _ids(status, key):
-    # type: (str, str) -> Tuple[int, int]
+    # type: (str, str) -> tuple[int, int]
     """Return the real and the effective Uid or Gid in the text of /proc/PID/status; -1 if the process has exited."""
     match = re.search(r"(?m)^" + key + r":\s+(\d+)\s+(\d+)", status)
     if not match:
@@ -526,7 +526,7 @@ def _ids(status, key):
 
 
 def _owner(directory):
-    # type: (str) -> Tuple[int, int]
+    # type: (str) -> tuple[int, int]
     """Return the effective uid and gid of a process."""
     status = read_text(directory + "/status")
     _real_uid, uid = _ids(status, "Uid")
@@ -535,13 +535,13 @@ def _owner(directory):
 
 
 def account_of(pid):
-    # type: (int) -> List[int]
+    # type: (int) -> list[int]
     """Return the effective uid and gid of a process, or [-1, -1] if it has exited."""
     return list(_owner("/proc/{0}".format(pid)))
 
 
 def _started(pid, proc):
-    # type: (int, str) -> Optional[float]
+    # type: (int, str) -> t.Optional[float]
     """Return when a process started, as a Unix time that is the same in every call. None if it is gone."""
     boot_time = numbers(read_text(proc + "/stat")).get("btime")
     status = stat(pid, proc)

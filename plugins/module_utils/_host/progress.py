@@ -8,18 +8,18 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from .._typing import Callable, Dict, Optional, Tuple  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 
 
 def speed(before, done, total, seconds):
-    # type: (int, int, int, float) -> Dict[str, Optional[int]]
+    # type: (int, int, int, float) -> dict[str, t.Optional[int]]
     """Return bytes per second and seconds left, which are None while nothing moves.
 
     before and done are the bytes that were done at the start and are done now, so many seconds later.
     """
     rate = max(0, done - before) / seconds if seconds > 0 else 0.0
     bytes_left = total - done
-    seconds_left = None  # type: Optional[int]
+    seconds_left = None  # type: t.Optional[int]
     if not bytes_left:
         seconds_left = 0
     elif rate:
@@ -31,12 +31,12 @@ class Deadline(object):
     """Expires after stall_timeout seconds without progress, or, if there is a limit, after so many seconds in total."""
 
     def __init__(self, stall_timeout, clock, limit=None):
-        # type: (float, Callable[[], float], Optional[float]) -> None
+        # type: (float, t.Callable[[], float], t.Optional[float]) -> None
         self.seconds = stall_timeout if limit is None else limit
         self.is_total = limit is not None
         self._clock = clock
         self._end = clock() + self.seconds
-        self._maxima = ()  # type: Tuple[float, ...]
+        self._maxima = ()  # type: tuple[float, ...]
 
     def observe(self, *counters):
         # type: (*float) -> None

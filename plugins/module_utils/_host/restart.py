@@ -19,8 +19,8 @@ __metaclass__ = type
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._evidence import Remark, sentences_of, subjects_of
-from .._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 from . import procfs, unit_environment, unit_files
 
 VARIABLE = re.compile(r"\$(\$)|\$\{(\w+)\}")
@@ -63,7 +63,7 @@ ROOT_USERS = ("", "root", "0")
 
 
 def differences(shown, process, run, root=""):
-    # type: (Dict[str, List[str]], Dict[str, Any], Callable[[List[str]], Any], str) -> List[Remark]
+    # type: (dict[str, list[str]], dict[str, t.Any], t.Callable[[list[str]], t.Any], str) -> list[Remark]
     """Return how the next start would differ from the running process. shown: the unit's properties."""
     proc = root + "/proc"
     pid = process["pid"]
@@ -100,7 +100,7 @@ def differences(shown, process, run, root=""):
 
 
 def record(prevented, remarks):
-    # type: (List[str], List[Remark]) -> Dict[str, List[str]]
+    # type: (list[str], list[Remark]) -> dict[str, list[str]]
     """Return the item restart of a service, given why it cannot start and how its next start differs."""
     result = {"prevented": prevented, "differs": sentences_of(remarks)}
     if remarks:
@@ -114,7 +114,7 @@ def edited(path):
 
 
 def is_newer(path, started):
-    # type: (str, Optional[float]) -> bool
+    # type: (str, t.Optional[float]) -> bool
     """Return whether a file was modified after a process started. False if either is gone."""
     if started is None or not os.path.isfile(path):
         return False
@@ -124,28 +124,28 @@ def is_newer(path, started):
 
 
 def start_command(unit):
-    # type: (Dict[str, List[str]]) -> List[str]
+    # type: (dict[str, list[str]]) -> list[str]
     """Return the program and the arguments of the first ExecStart, or [""] if there is none."""
     commands = unit_files.commands(unit)
     return commands[0] if commands else [""]
 
 
 def start_arguments(unit, variables):
-    # type: (Dict[str, List[str]], Dict[str, str]) -> List[str]
+    # type: (dict[str, list[str]], dict[str, str]) -> list[str]
     """Return the arguments of the start command."""
     return expanded(start_command(unit)[1:], variables)
 
 
 def expanded(words, variables):
-    # type: (List[str], Dict[str, str]) -> List[str]
+    # type: (list[str], dict[str, str]) -> list[str]
     """Expand the variables in a unit's command, as in systemd.service(5). An unknown variable is empty."""
 
     def replacement(match):
-        # type: (Any) -> str
+        # type: (t.Any) -> str
         dollar_sign, name = match.groups()
         return dollar_sign or variables.get(name, "")
 
-    arguments = []  # type: List[str]
+    arguments = []  # type: list[str]
     for word in words:
         if re.match(r"\$\w+$", word):
             # $NAME is expanded only as a whole word, and its value is then split.
@@ -170,7 +170,7 @@ def _is_server(program, exe):
 
 
 def _has_unit_file_changed(shown, process, root):
-    # type: (Dict[str, List[str]], Dict[str, Any], str) -> bool
+    # type: (dict[str, list[str]], dict[str, t.Any], str) -> bool
     """Return whether a file of the unit was written, moved or removed since the start."""
     # procfs.process() has a more exact start time, but only for the real /proc.
     exact = None if root else procfs.process(process["pid"])
@@ -188,7 +188,7 @@ def _has_unit_file_changed(shown, process, root):
 
 
 def _unloaded_directives(unit, loaded):
-    # type: (Dict[str, List[str]], Dict[str, List[str]]) -> List[Remark]
+    # type: (dict[str, list[str]], dict[str, list[str]]) -> list[Remark]
     """Report the directives on disk that differ from the loaded properties, and that no other check covers."""
     keys = [key for key in sorted(unit) if key not in COMPARED_WITH_PROCESS and not key.startswith(SUPERVISION)]
     differing = [key for key in keys if _normalized(unit, key) != _normalized(loaded, key)]
@@ -199,7 +199,7 @@ def _unloaded_directives(unit, loaded):
 
 
 def _normalized(unit, key):
-    # type: (Dict[str, List[str]], str) -> Any
+    # type: (dict[str, list[str]], str) -> t.Any
     """Return a setting in a form in which a directive and its property can be compared."""
     if key.startswith("Exec"):
         return unit_files.commands(unit, key)
@@ -212,13 +212,13 @@ def _normalized(unit, key):
 
 
 def _size_in_bytes(match):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     number, suffix = match.groups()
     return str(int(number) * SIZE_FACTORS[suffix])
 
 
 def _new_sandbox(shown, pid, proc):
-    # type: (Dict[str, List[str]], int, str) -> List[Remark]
+    # type: (dict[str, list[str]], int, str) -> list[Remark]
     """Report the unit's SANDBOX settings if the process still shares the mount namespace of init."""
     settings = [key for key in SANDBOX if unit_files.value(shown, key) not in ("", "no")]
     namespace = procfs.try_inspect(pid, "ns/mnt", os.readlink, proc)
@@ -230,7 +230,7 @@ def _new_sandbox(shown, pid, proc):
 
 
 def _account_differences(unit, shown, process, starts_server_directly):
-    # type: (Dict[str, List[str]], Dict[str, List[str]], Dict[str, Any], bool) -> Iterator[Remark]
+    # type: (dict[str, list[str]], dict[str, list[str]], dict[str, t.Any], bool) -> t.Iterator[Remark]
     """Report another user or group. unit is the unit after a reload, and shown the one that is loaded."""
     next_user = unit_files.value(unit, "User")
     is_root_unit = next_user in ROOT_USERS and unit_files.value(shown, "User") in ROOT_USERS
@@ -246,7 +246,7 @@ def _account_differences(unit, shown, process, starts_server_directly):
 
 
 def _is_same_account(running, stated, name_of_id):
-    # type: (str, str, Callable[[int], str]) -> bool
+    # type: (str, str, t.Callable[[int], str]) -> bool
     """Return whether a process's user or group is the one that a unit states, by name or by id."""
     if running == stated:
         return True
@@ -254,7 +254,7 @@ def _is_same_account(running, stated, name_of_id):
 
 
 def _argument_differences(next_arguments, command_line, exe):
-    # type: (List[str], List[str], str) -> List[Remark]
+    # type: (list[str], list[str], str) -> list[Remark]
     """Report other arguments than those that follow the server's name in its command line."""
     base_names = [os.path.basename(word) for word in command_line]
     server_name = os.path.basename(exe)
@@ -269,12 +269,12 @@ def _argument_differences(next_arguments, command_line, exe):
 
 
 def _masked(arguments):
-    # type: (List[str]) -> str
+    # type: (list[str]) -> str
     return " ".join(procfs.mask_args(arguments)) or "no arguments"
 
 
 def _variable_differences(next_variables, running_variables, is_exact):
-    # type: (Dict[str, str], Dict[str, str], bool) -> List[Remark]
+    # type: (dict[str, str], dict[str, str], bool) -> list[Remark]
     """Report the variables that would get another value.
 
     Unless is_exact, the running value need only contain the next one. It may have been extended by a launcher, or by
@@ -300,7 +300,7 @@ def _variable_differences(next_variables, running_variables, is_exact):
 
 
 def _lower_open_file_limit(stated, limits):
-    # type: (str, str) -> List[Remark]
+    # type: (str, str) -> list[Remark]
     """Report a LimitNOFILE, which may be SOFT:HARD, below the soft limit in the text of /proc/PID/limits."""
     match = re.search(r"^Max open files\s+(\d+)", limits, re.MULTILINE)
     next_limit = stated.rpartition(":")[2]

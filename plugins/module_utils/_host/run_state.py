@@ -58,9 +58,9 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._product_names import COUCHDB, INFLUXDB, concerns
-from .._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from . import change_record, journal, latest, lock, restart_record
 from .binding import Binding
 from .copies import CLEANED
@@ -77,7 +77,7 @@ UNFINISHED_RESTORE = "restore-unfinished.json"
 
 
 def state(state_dir, product=""):
-    # type: (str, str) -> Dict[str, Any]
+    # type: (str, str) -> dict[str, t.Any]
     """Summarize the state directory."""
     entries = journal.entries_of(state_dir, product)
     record = change_record.read(state_dir)
@@ -103,9 +103,9 @@ def state(state_dir, product=""):
 
 
 def undoable_restores(state_dir, product):
-    # type: (str, str) -> List[Dict[str, Any]]
+    # type: (str, str) -> list[dict[str, t.Any]]
     """Describe the restores of a product, or of both databases, that can be undone."""
-    offers = []  # type: List[Dict[str, Any]]
+    offers = []  # type: list[dict[str, t.Any]]
     for database in (INFLUXDB, COUCHDB):
         if concerns(database, product):
             offers += Points(state_dir, database).offers()
@@ -120,13 +120,13 @@ def is_drill(state_dir, product):
 
 
 def container(state_dir, product):
-    # type: (str, str) -> Optional[str]
+    # type: (str, str) -> t.Optional[str]
     """Return the name of the product's container that the directory belongs to."""
     return Binding(state_dir, product).read().get("name")
 
 
 def unreadable(state_dir):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the names of the records of changes that exist, but are empty or damaged."""
     names = []
     for name in (change_record.NAME, "swap.json"):
@@ -137,7 +137,7 @@ def unreadable(state_dir):
 
 
 def swap(state_dir, product=""):
-    # type: (str, str) -> Optional[Dict[str, Any]]
+    # type: (str, str) -> t.Optional[dict[str, t.Any]]
     """Return the progress of the last swap and whether it is running, or None."""
     last_swap = latest.swap(state_dir, product)
     path = last_swap.path()
@@ -181,7 +181,7 @@ def backfill_is_pending(state_dir):
 
 
 def influxdb_outages(state_dir):
-    # type: (str) -> List[Dict[str, Any]]
+    # type: (str) -> list[dict[str, t.Any]]
     """Return the recorded outages of swaps and restarts, oldest first."""
     swap_record = latest.swap(state_dir, INFLUXDB).read()
     restart = read_json(restart_record.swap_path(state_dir, restart_record.change_id(INFLUXDB)))
@@ -190,7 +190,7 @@ def influxdb_outages(state_dir):
 
 
 def installation(state_dir, product=""):
-    # type: (str, str) -> Optional[Dict[str, Any]]
+    # type: (str, str) -> t.Optional[dict[str, t.Any]]
     """Return id and completion of the last installer run that uninstalled the old version, or None."""
     record = read_json(os.path.join(state_dir, "installer.json"))
     steps = record.get("steps", {})
@@ -200,7 +200,7 @@ def installation(state_dir, product=""):
 
 
 def join(state_dir):
-    # type: (str) -> Optional[Dict[str, Any]]
+    # type: (str) -> t.Optional[dict[str, t.Any]]
     """Return the progress of the operation influxdb_join, or None if it never ran. A damaged record is unfinished."""
     path = os.path.join(state_dir, "join.json")
     if not os.path.exists(path):
@@ -210,7 +210,7 @@ def join(state_dir):
 
 
 def unfinished_restore(state_dir):
-    # type: (str) -> Optional[Dict[str, Any]]
+    # type: (str) -> t.Optional[dict[str, t.Any]]
     """Return the name and directory of the backup whose restore has stopped the service and not ended, or None."""
     path = os.path.join(state_dir, UNFINISHED_RESTORE)
     if not os.path.exists(path):
@@ -231,7 +231,7 @@ def refuse_during_restore(state_dir):
 
 
 def describe_restore(restore):
-    # type: (Dict[str, Any]) -> Tuple[str, str]
+    # type: (dict[str, t.Any]) -> tuple[str, str]
     """Return what an unfinished restore is called, and how to finish it."""
     if restore.get("rebuild"):
         return "the rebuild of this member", "repeat the same command of dbfleet.upgrade.restore, for this member alone"
@@ -241,13 +241,13 @@ def describe_restore(restore):
 
 
 def wait_for_swap(state_dir, seconds, sleep):
-    # type: (str, int, Callable[[float], Any]) -> None
+    # type: (str, int, t.Callable[[float], t.Any]) -> None
     """Wait up to this many seconds for a running swap to finish."""
     wait_until(_swap_lock(state_dir).is_free, seconds, sleep, SWAP_POLL_SECONDS)
 
 
 def backups(directory):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the ids of the complete backups."""
     if not os.path.isdir(directory):
         return []
@@ -261,9 +261,9 @@ def backups(directory):
 
 
 def unverified(directory):
-    # type: (str) -> List[Dict[str, Any]]
+    # type: (str) -> list[dict[str, t.Any]]
     """Return id and Unix time of each change whose data was never verified, oldest first."""
-    changes = []  # type: List[Dict[str, Any]]
+    changes = []  # type: list[dict[str, t.Any]]
     for name in backups(directory):
         backup = os.path.join(directory, name)
         has_begun = any(os.path.exists(os.path.join(backup, "swap", marker)) for marker in ("before.json", "served"))
@@ -277,7 +277,7 @@ def unverified(directory):
 
 
 def _baselines(backup):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the files which show that a comparison of the data is due. One is enough, in case another is lost."""
     names = ["fingerprint.json", "checked.json"]
     if os.path.basename(backup).startswith(ALWAYS_COMPARED):
@@ -293,7 +293,7 @@ def _has_verdict(backup):
 
 
 def disk(path):
-    # type: (str) -> Dict[str, int]
+    # type: (str) -> dict[str, int]
     """Return the free and total bytes of the file system that holds path, or will hold it."""
     space = free_space(path)
     return {"free": space["free"], "total": space["total"]}

@@ -11,15 +11,15 @@ __metaclass__ = type
 import contextlib
 import shutil
 
-from .._typing import Callable, Dict, Iterator, List  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 
-_OPEN_BLOCKS = []  # type: List[object]
-_IS_FILLED = {}  # type: Dict[str, bool]
+_OPEN_BLOCKS = []  # type: list[object]
+_IS_FILLED = {}  # type: dict[str, bool]
 
 
 @contextlib.contextmanager
 def sharing():
-    # type: () -> Iterator[None]
+    # type: () -> t.Iterator[None]
     """Remove the directories of fill() when the outermost of these blocks ends."""
     _OPEN_BLOCKS.append(object())
     try:
@@ -33,7 +33,7 @@ def sharing():
 
 
 def fill(directory, create):
-    # type: (str, Callable[[], None]) -> None
+    # type: (str, t.Callable[[], None]) -> None
     """Create a directory within sharing(), unless that has succeeded before. Its users must only read it."""
     if not _IS_FILLED.setdefault(directory, False):
         create()

@@ -24,8 +24,8 @@ import signal
 
 from ansible.module_utils.common.text.converters import to_native
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from . import activity, links, procfs, service_info, unit_files, unit_start
 from .clean_stop import CleanStop  # noqa: F401
 from .command import (
@@ -96,7 +96,7 @@ SECONDS = {"ms": 0.001, "s": 1, "min": 60, "h": 3600, "d": 86400}
 
 
 def failure(states):
-    # type: (List[State]) -> str
+    # type: (list[State]) -> str
     """Return why the states that were seen since a start, oldest first, mean that it has failed, or ""."""
     last = states[-1]
     if last.failed:
@@ -122,7 +122,7 @@ class Systemd(object):
     """Whether a stop is known to have killed the server."""
 
     def __init__(self, name, launch, finish, run=run_command, root=""):
-        # type: (str, Callable[[List[str]], Any], Callable[[Any, float], Optional[int]], Callable[..., Result], str) -> None
+        # type: (str, t.Callable[[list[str]], t.Any], t.Callable[[t.Any, float], t.Optional[int]], t.Callable[..., Result], str) -> None
         self.name = name
         self._launch = launch
         self._finish = finish
@@ -135,7 +135,7 @@ class Systemd(object):
         self._is_held = False
 
     def files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the unit, its drop-ins and environment files, and the init script of a generated unit."""
         return service_info.service_files(service_info.service(self.name, "systemd", [], self._run))
 
@@ -144,7 +144,7 @@ class Systemd(object):
         return systemd_state(self._properties("ActiveState", "SubState", "MainPID"))
 
     def _properties(self, *names):
-        # type: (*str) -> Dict[str, str]
+        # type: (*str) -> dict[str, str]
         """Return properties of the unit by name."""
         argv = ["systemctl", "show"]
         for name in names:
@@ -163,7 +163,7 @@ class Systemd(object):
         return value
 
     def pids(self, since):
-        # type: (float) -> List[int]
+        # type: (float) -> list[int]
         """Return the processes in the unit's control group."""
         unit = self._property("Id")
         return [pid for pid in procfs.pids() if unit in procfs.units(pid)]
@@ -185,7 +185,7 @@ class Systemd(object):
         return is_from_this_start and pid.isdigit() and not os.path.exists("/proc/" + pid)
 
     def enabled(self):
-        # type: () -> Optional[bool]
+        # type: () -> t.Optional[bool]
         """Return whether the unit is enabled, or None for other states such as static."""
         state = self._run(["systemctl", "is-enabled", self.name]).out.strip()
         if state not in ("enabled", "disabled"):
@@ -229,7 +229,7 @@ class Systemd(object):
             )
 
     def _forbidden_executable(self):
-        # type: () -> Optional[str]
+        # type: () -> t.Optional[str]
         """Return the main executable if only its owner may run it, who is not the unit's user.
 
         InfluxDB 1.8.7 shipped such a script.
@@ -284,13 +284,13 @@ class Systemd(object):
         self._script.block()
 
     def protect(self, job):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         """Keep others from stopping or restarting the service that job starts, until stop() or release()."""
         self._unit.block_stops()
         _block_script_after(job, self._script)
 
     def was_interrupted(self, job):
-        # type: (Any) -> bool
+        # type: (t.Any) -> bool
         """Return whether a stop or restart command has overtaken a start."""
         exit_code = job.poll()
         state = self.state()
@@ -309,7 +309,7 @@ class Systemd(object):
         self._dependents.start()
 
     def run_unblocked(self, argv, limit):
-        # type: (List[str], float) -> Optional[int]
+        # type: (list[str], float) -> t.Optional[int]
         """Run a command that may call the init script, and return its exit code, or None after limit seconds."""
         self._unit.allow_stops()
         self._script.release()
@@ -334,7 +334,7 @@ class Systemd(object):
         self._run_stop([])
 
     def _run_stop(self, options):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         argv = ["systemctl", "stop", self.name] + options
         if self._is_held:
             # Someone else's start command would otherwise cancel the stop.
@@ -342,7 +342,7 @@ class Systemd(object):
         _require_stopped(self.name, self.run_unblocked(argv, STOP_LIMIT))
 
     def prepare_clean_stop(self, clean_stop):
-        # type: (CleanStop) -> Callable[[], None]
+        # type: (CleanStop) -> t.Callable[[], None]
         """Return the function that stops the held unit's server with SIGINT.
 
         Where it can, systemd sends the signal, because it stops the dependent units and runs ExecStop= first.
@@ -382,7 +382,7 @@ class Systemd(object):
         return stop_directly
 
     def _stop_commands(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         shown = unit_files.properties(self._run(["systemctl", "show", "-p", "ExecStop", self.name]).out)
         return [" ".join(command) for command in unit_files.commands(shown, "ExecStop")]
 
@@ -415,7 +415,7 @@ class Systemd(object):
             self.run_unblocked([script, "stop"], STOP_LIMIT)
 
     def start(self):
-        # type: () -> Any
+        # type: () -> t.Any
         """End the hold, launch the start command, and return its process."""
         self._is_held = False
         self._script.release()
@@ -424,7 +424,7 @@ class Systemd(object):
         return self._launch(["systemctl", "start", self.name])
 
     def last_lines(self, since):
-        # type: (float) -> List[str]
+        # type: (float) -> list[str]
         """Return the service's own log lines, without systemd's."""
         argv = ["journalctl", "--no-pager", "-o", "cat", "--since", "@{0:.3f}".format(since)]
         argv.append("_SYSTEMD_UNIT=" + unit_name(self.name))
@@ -462,7 +462,7 @@ def _seconds(time_span):
 
 
 def _block_script_after(job, script):
-    # type: (Any, ScriptHold) -> None
+    # type: (t.Any, ScriptHold) -> None
     """Block the init script, unless the start command is still running or the script is blocked already."""
     has_job_ended = job.poll() is not None
     if has_job_ended and not script.command():
@@ -479,7 +479,7 @@ def _write_drop_in(directory, name, text):
 
 
 def systemd_state(shown):
-    # type: (Dict[str, str]) -> State
+    # type: (dict[str, str]) -> State
     """Return the state that a unit's ActiveState, SubState and MainPID describe."""
     active_state = shown.get("ActiveState", "")
     is_restarting = shown.get("SubState", "").startswith("auto-restart")
@@ -499,24 +499,24 @@ class Sysv(object):
     was_killed = False
 
     def __init__(self, name, launch, finish, run=run_command):
-        # type: (str, Callable[[List[str]], Any], Callable[[Any, float], Optional[int]], Callable[..., Result]) -> None
+        # type: (str, t.Callable[[list[str]], t.Any], t.Callable[[t.Any, float], t.Optional[int]], t.Callable[..., Result]) -> None
         self.name = name
         self._launch = launch
         self._finish = finish
         self._run = run
-        self._log_sizes_at_start = {}  # type: Dict[str, int]
+        self._log_sizes_at_start = {}  # type: dict[str, int]
         is_upstart_job = os.path.exists("/etc/init/{0}.conf".format(name))
         self._script = ScriptHold("" if is_upstart_job else "/etc/init.d/" + name)
         self._is_held = False
 
     def _command(self, action):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the command for an action such as "stop". It works also while the script is blocked."""
         command = self._script.command() or ["service", self.name]
         return command + [action]
 
     def files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the script or upstart job, and its environment files."""
         return service_info.service_files(service_info.service(self.name, "sysv", [], self._run))
 
@@ -525,12 +525,12 @@ class Sysv(object):
         return sysv_state(self._run(self._command("status")))
 
     def pids(self, since):
-        # type: (float) -> List[int]
+        # type: (float) -> list[int]
         """Return the processes of a start at that time."""
         return activity.launched_since(since)
 
     def enabled(self):
-        # type: () -> Optional[bool]
+        # type: () -> t.Optional[bool]
         """Return None: packages register a script only if it is missing, so there is nothing to undo."""
         return None  # noqa: RET501 (mypy wants the value)
 
@@ -565,12 +565,12 @@ class Sysv(object):
         self._script.block()
 
     def protect(self, job):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         """Keep others from running the script once job, the start command, has ended."""
         _block_script_after(job, self._script)
 
     def was_interrupted(self, job):
-        # type: (Any) -> bool
+        # type: (t.Any) -> bool
         """Return False: a script does not tell a stop from a crash."""
         return False
 
@@ -580,7 +580,7 @@ class Sysv(object):
         self._script.release()
 
     def run_unblocked(self, argv, limit):
-        # type: (List[str], float) -> Optional[int]
+        # type: (list[str], float) -> t.Optional[int]
         """Run a command that may call the init script, and return its exit code, or None after limit seconds."""
         self._script.release()
         code = self._finish(self._launch(argv), limit)
@@ -600,7 +600,7 @@ class Sysv(object):
         _require_stopped(self.name, code)
 
     def prepare_clean_stop(self, clean_stop):
-        # type: (CleanStop) -> Callable[[], None]
+        # type: (CleanStop) -> t.Callable[[], None]
         """Return the function that stops the server with SIGINT, and then lets the script clean up."""
 
         def stop():
@@ -616,7 +616,7 @@ class Sysv(object):
         """Do nothing: stop() already runs the script."""
 
     def start(self):
-        # type: () -> Any
+        # type: () -> t.Any
         """Note the sizes of the log files, end the hold, launch the start command, and return its process."""
         sizes = {}
         for path in self.files():
@@ -627,9 +627,9 @@ class Sysv(object):
         return self._launch(["service", self.name, "start"])
 
     def last_lines(self, since):
-        # type: (float) -> List[str]
+        # type: (float) -> list[str]
         """Return what was logged since start() to the files that the script names."""
-        lines = []  # type: List[str]
+        lines = []  # type: list[str]
         for path, size_at_start in sorted(self._log_sizes_at_start.items()):
             if not os.path.isfile(path):
                 continue
@@ -652,7 +652,7 @@ def sysv_state(status):
 
 
 def _require_stopped(name, code):
-    # type: (str, Optional[int]) -> None
+    # type: (str, t.Optional[int]) -> None
     """Raise FleetError unless a stop command has succeeded. code is None if it has not ended."""
     if code is None:
         raise FleetError("the service {0} did not stop within {1:.0f} seconds".format(name, STOP_LIMIT))
@@ -661,7 +661,7 @@ def _require_stopped(name, code):
 
 
 def manager(name, launch, finish, run=run_command, systemd="/run/systemd/system"):
-    # type: (str, Callable[[List[str]], Any], Callable[[Any, float], Optional[int]], Callable[..., Result], str) -> Any
+    # type: (str, t.Callable[[list[str]], t.Any], t.Callable[[t.Any, float], t.Optional[int]], t.Callable[..., Result], str) -> t.Any
     """Return the service manager that runs this node."""
     kind = Systemd if os.path.isdir(systemd) else Sysv
     return kind(name, launch, finish, run)

@@ -18,7 +18,7 @@ import os
 import pwd
 import re
 
-from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from . import procfs, restart, unit_environment, unit_files, unit_start
 from .unit_files import properties
 
@@ -44,11 +44,11 @@ NO_SERVICE = {
     "unit_files": [],
     "scripts": [],
     "restart": {"prevented": [], "differs": []},
-}  # type: Dict[str, Any]
+}  # type: dict[str, t.Any]
 
 
 def init_system(run, root=""):
-    # type: (Callable[[List[str]], Any], str) -> str
+    # type: (t.Callable[[list[str]], t.Any], str) -> str
     """Return the init system: systemd, upstart or sysv."""
     if os.path.isdir(root + "/run/systemd/system"):
         return "systemd"
@@ -57,7 +57,7 @@ def init_system(run, root=""):
 
 
 def service(name, init, processes, run, root=""):
-    # type: (str, str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
+    # type: (str, str, list[dict[str, t.Any]], t.Callable[[list[str]], t.Any], str) -> dict[str, t.Any]
     """Describe a service of the init system or of runit. User and group are None if unknown."""
     if os.path.isdir(root + RUNIT + name + "/supervise"):
         return runit_service(name, processes, run, root)
@@ -69,7 +69,7 @@ def service(name, init, processes, run, root=""):
 
 
 def systemd_service(name, shown, processes, by_script, run, root=""):
-    # type: (str, Dict[str, List[str]], List[Dict[str, Any]], Dict[str, Any], Callable[[List[str]], Any], str) -> Dict[str, Any]
+    # type: (str, dict[str, list[str]], list[dict[str, t.Any]], dict[str, t.Any], t.Callable[[list[str]], t.Any], str) -> dict[str, t.Any]
     """Describe a service from its unit's properties. by_script is the result of script_service().
 
     A unit that systemd has generated from an init script is treated as that script.
@@ -117,7 +117,7 @@ def systemd_service(name, shown, processes, by_script, run, root=""):
 
 
 def _next_start(shown, server, run, root):
-    # type: (Dict[str, List[str]], Optional[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, List[str]]
+    # type: (dict[str, list[str]], t.Optional[dict[str, t.Any]], t.Callable[[list[str]], t.Any], str) -> dict[str, list[str]]
     """Return what would prevent a unit's next start, and how it would differ from the running server, if any."""
     if server is None:
         return {"prevented": unit_start.blockers(shown, run, root), "differs": []}
@@ -127,16 +127,16 @@ def _next_start(shown, server, run, root):
 
 
 def service_files(found):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """Return the files that define a service. found is the result of service()."""
-    paths = []  # type: List[str]
+    paths = []  # type: list[str]
     for key in ("unit_files", "scripts", "environment_files"):
         paths += found[key]
     return paths
 
 
 def script_service(name, processes, run, root=""):
-    # type: (str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
+    # type: (str, list[dict[str, t.Any]], t.Callable[[list[str]], t.Any], str) -> dict[str, t.Any]
     """Describe a service that an init script or an upstart job starts."""
     candidates = ["/etc/init.d/" + name, "/etc/init/" + name + ".conf"]
     scripts = [path for path in candidates if os.path.exists(root + path)]
@@ -165,7 +165,7 @@ def script_service(name, processes, run, root=""):
 
 
 def runit_service(name, processes, run, root=""):
-    # type: (str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
+    # type: (str, list[dict[str, t.Any]], t.Callable[[list[str]], t.Any], str) -> dict[str, t.Any]
     """Describe a service that runit supervises, as Cloudant Local's."""
     directory = RUNIT + name
     # For example: "run: /etc/sv/cloudant: (pid 812) 45s; run: log: ..."
@@ -188,7 +188,7 @@ def runit_service(name, processes, run, root=""):
 
 
 def belongs(process, found, root=""):
-    # type: (Dict[str, Any], Dict[str, Any], str) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any], str) -> bool
     """Return whether a process is a service's main process or in its control group. found: the result of service()."""
     if process["pid"] == found["pid"]:
         return True
@@ -196,7 +196,7 @@ def belongs(process, found, root=""):
 
 
 def primary_group(user):
-    # type: (Optional[str]) -> Optional[str]
+    # type: (t.Optional[str]) -> t.Optional[str]
     """Return the group that systemd gives to a unit that names a user and no group (systemd.exec(5))."""
     if not user:
         return None
@@ -207,7 +207,7 @@ def primary_group(user):
 
 
 def _process(processes, pid):
-    # type: (List[Dict[str, Any]], Optional[int]) -> Optional[Dict[str, Any]]
+    # type: (list[dict[str, t.Any]], t.Optional[int]) -> t.Optional[dict[str, t.Any]]
     for process in processes:
         if process["pid"] == pid:
             return process
@@ -215,14 +215,14 @@ def _process(processes, pid):
 
 
 def _process_value(processes, pid, key):
-    # type: (List[Dict[str, Any]], Optional[int], str) -> Optional[str]
+    # type: (list[dict[str, t.Any]], t.Optional[int], str) -> t.Optional[str]
     """Return the user or the group of the process with this pid, or None if it is not among the processes."""
     process = _process(processes, pid)
     return process[key] if process else None
 
 
 def _oldest_in_unit(unit, processes, root):
-    # type: (str, List[Dict[str, Any]], str) -> Optional[int]
+    # type: (str, list[dict[str, t.Any]], str) -> t.Optional[int]
     """Return the pid of the oldest of the processes that are in a unit's control group."""
     for process in processes:
         if unit in procfs.units(process["pid"], root + "/proc"):
@@ -231,7 +231,7 @@ def _oldest_in_unit(unit, processes, root):
 
 
 def _masked_command(exec_start):
-    # type: (List[str]) -> Optional[str]
+    # type: (list[str]) -> t.Optional[str]
     """Return the command line in the first { path=... ; argv[]=... ; ... }, without its secrets."""
     if not exec_start:
         return None
@@ -242,7 +242,7 @@ def _masked_command(exec_start):
 
 
 def _script_process(name, script_text, processes, run, root):
-    # type: (str, str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Optional[int]
+    # type: (str, str, list[dict[str, t.Any]], t.Callable[[list[str]], t.Any], str) -> t.Optional[int]
     """Return the process that a script started: the one in its PID file, or else the oldest if its status is 0."""
     pids = [process["pid"] for process in processes]
     if not pids:
@@ -256,7 +256,7 @@ def _script_process(name, script_text, processes, run, root):
 
 
 def _pid_files(name, script_text):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return the candidate PID files: those in the script, and those of InfluxDB 0.7 and 0.8."""
     stated = re.findall(r"^\s*pidfile=[\"']?(/[^\s\"'$]+)", script_text, re.IGNORECASE | re.MULTILINE)
     return stated + ["/var/run/{0}.pid".format(name), "/opt/{0}/shared/{0}.pid".format(name)]
@@ -279,7 +279,7 @@ def _is_script_enabled(name, root):
 
 
 def _assigned_name(variable, script_text):
-    # type: (str, str) -> Optional[str]
+    # type: (str, str) -> t.Optional[str]
     """Return the first literal name that a script assigns to a variable, as in USER=influxdb."""
     pattern = r"^\s*" + variable + r"=[\"']?([a-z_][\w-]*)[\"']?\s*$"
     match = re.search(pattern, script_text, re.IGNORECASE | re.MULTILINE)

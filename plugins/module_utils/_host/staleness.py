@@ -12,7 +12,7 @@ import os
 import re
 import time
 
-from .._typing import List, Sequence  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from . import procfs
 
 CLOCK_SLACK = 0.02
@@ -26,7 +26,7 @@ _DELETED_CODE = re.compile(r"(?m)^\S+ ..xp \S+ \S+ \d+ +(/.*) \(deleted\)$")
 
 
 def replaced_files(pids):
-    # type: (Sequence[int]) -> List[str]
+    # type: (t.Sequence[int]) -> list[str]
     """Return the programs and libraries that some processes run, and that were replaced or removed."""
     paths = set()
     for pid in pids:
@@ -38,7 +38,7 @@ def replaced_files(pids):
 
 
 def changed_files(paths, pid):
-    # type: (Sequence[str], int) -> List[str]
+    # type: (t.Sequence[str], int) -> list[str]
     """Return the files that were written or replaced after a process started."""
     process = procfs.process(pid)
     if not process:

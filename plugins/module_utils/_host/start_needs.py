@@ -23,9 +23,9 @@ import ssl
 
 from ansible.module_utils.common.text.converters import to_native
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import name_list
 from .._evidence import Remark
-from .._typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from . import procfs
 from .account import account_for
 from .command import run_command
@@ -40,7 +40,7 @@ PATHS_PER_MESSAGE = 3
 
 
 def unmet(needs):
-    # type: (Dict[str, Any]) -> List[Remark]
+    # type: (dict[str, t.Any]) -> list[Remark]
     """Return a remark for each problem, given the options of node_start_info."""
     problems = list(_file_problems(needs))
     on_full_disk = [path for path in needs["write"] if _is_full(path)]
@@ -57,7 +57,7 @@ def unmet(needs):
 
 
 def _file_problems(needs):
-    # type: (Dict[str, Any]) -> Iterator[Remark]
+    # type: (dict[str, t.Any]) -> t.Iterator[Remark]
     """Yield a message for each missing file, one for all unreadable files, and one for all unwritable ones."""
     named = needs["read"] + [needs["certificate"], needs["key"]]
     to_read = []
@@ -82,7 +82,7 @@ def _file_problems(needs):
 
 
 def _denied_paths(account, operator, paths):
-    # type: (Any, str, List[str]) -> List[str]
+    # type: (t.Any, str, list[str]) -> list[str]
     """Return the paths for which an operator of test(1), such as -r, fails under an account."""
     output = ""
     for start in range(0, len(paths), PATHS_PER_COMMAND):
@@ -93,7 +93,7 @@ def _denied_paths(account, operator, paths):
 
 
 def _overrides_modes(pid):
-    # type: (Optional[int]) -> bool
+    # type: (t.Optional[int]) -> bool
     """Return whether a process has a capability that lets it ignore the modes of files."""
     match = re.search(r"(?m)^CapEff:\s+(\w+)", procfs.read_text("/proc/{0}/status".format(pid)))
     if not match:
@@ -111,7 +111,7 @@ def _nearest_existing(path):
 
 
 def _data_files(directories, suffixes):
-    # type: (List[str], Tuple[str, ...]) -> Iterator[str]
+    # type: (list[str], tuple[str, ...]) -> t.Iterator[str]
     """Yield each file below the directories that has one of the suffixes, and the directory that it is in."""
     if not suffixes:
         return
@@ -145,7 +145,7 @@ def bind_error(host):
 
 
 def key_pair_problems(certificate, key):
-    # type: (str, str) -> Iterator[Remark]
+    # type: (str, str) -> t.Iterator[Remark]
     """Yield a message for a PEM file that lacks its certificate or key, and for a key that does not match."""
     if not (certificate and os.path.isfile(certificate) and os.path.isfile(key)):
         return

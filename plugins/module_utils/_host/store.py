@@ -13,7 +13,7 @@ import json
 
 from ansible.module_utils.common.text.converters import to_native
 
-from .._typing import Any, Dict  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from . import links
 from .files import replacing
 
@@ -25,7 +25,7 @@ def make_dir(path):
 
 
 def native(value):
-    # type: (Any) -> Any
+    # type: (t.Any) -> t.Any
     """Convert text to the native str, recursively. Python 2.7 cannot format non-ASCII unicode into a message."""
     if isinstance(value, dict):
         return {native(key): native(entry) for key, entry in value.items()}
@@ -35,7 +35,7 @@ def native(value):
 
 
 def read_json(path):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return a file's JSON object, or {} if it is missing or unreadable, as after a power failure."""
     try:
         with io.open(path, encoding="utf-8") as source:
@@ -48,7 +48,7 @@ def read_json(path):
 
 
 def write_json(path, value, durable=False):
-    # type: (str, Dict[str, Any], bool) -> None
+    # type: (str, dict[str, t.Any], bool) -> None
     """Write a JSON object with replace()."""
     replace(path, json.dumps(value, sort_keys=True).encode("utf-8"), durable)
 

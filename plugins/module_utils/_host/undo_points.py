@@ -27,14 +27,14 @@ __metaclass__ = type
 import os
 import re
 
-from .._typing import Any, Dict, Final, List, Mapping, Optional, Tuple  # noqa: F401
+from .. import _annotations as t
 from . import latest
 from .paths import os_path
 from .store import read_json, write_json
 
-Point = Dict[str, Any]
+Point = t.Dict[str, t.Any]
 
-UNDO = "undo"  # type: Final
+UNDO = "undo"  # type: t.Final
 _NAME = re.compile(r"undo(?:-[1-9]\d*)?\Z")
 _FROM_RECORD = ("manifest", "directory", "places", "mounts", "suffix", "stopped_at")
 
@@ -44,7 +44,7 @@ _MIXED = "the restore began on the files of an interrupted one"
 
 
 def is_undo(name):
-    # type: (Optional[str]) -> bool
+    # type: (t.Optional[str]) -> bool
     """Return whether a backup name asks for an undo."""
     return bool(name and _NAME.match(name))
 
@@ -58,7 +58,7 @@ def name_at(position):
 
 
 def is_empty(former, manifest, has_data):
-    # type: (Mapping[str, Any], Mapping[str, Any], bool) -> bool
+    # type: (t.Mapping[str, t.Any], t.Mapping[str, t.Any], bool) -> bool
     """Return whether a server has nothing to return to. has_data: at the backup's paths.
 
     One that runs, or has another package than the backup, may have its data at other paths.
@@ -68,7 +68,7 @@ def is_empty(former, manifest, has_data):
 
 
 def moves_further_data(later, point):
-    # type: (Dict[str, Any], Point) -> bool
+    # type: (dict[str, t.Any], Point) -> bool
     """Return whether a later restore, or its point, has moved data that the point's own restore had left in place."""
     own = [place["live"] for place in point["places"]]
     data = [os_path(path) for path in later["manifest"]["data"].values()]
@@ -86,7 +86,7 @@ class Points(object):
         # type: (str, str) -> None
         self._path = os.path.join(state_dir, "undo-{0}.json".format(product))
         stored = read_json(self._path)
-        self.points = stored.get("points", [])  # type: List[Point]
+        self.points = stored.get("points", [])  # type: list[Point]
         # The time of the stop of the last finished restore or undo that is applied.
         self._applied = stored.get("applied")
         # The server whose files an unfinished restore or undo has left whole. Its container may be gone by now.
@@ -99,9 +99,9 @@ class Points(object):
         write_json(self._path, content, durable=True)
 
     def named(self):
-        # type: () -> List[Tuple[str, Point]]
+        # type: () -> list[tuple[str, Point]]
         """Return each backup name with its point, the last restore first. A shared point can have several."""
-        points = []  # type: List[Point]
+        points = []  # type: list[Point]
         for point in reversed(self.points):
             points += [point] * max(1, len(point["backups"]))
         return [(name_at(position), point) for position, point in enumerate(points, 1)]
@@ -111,9 +111,9 @@ class Points(object):
         return next(point for point in self.points if point["stopped_at"] == moment)
 
     def offers(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Describe the points that can be put back, the last first. Single files are not checked."""
-        offers = []  # type: List[Dict[str, Any]]
+        offers = []  # type: list[dict[str, t.Any]]
         for name, point in self.named():
             is_repeated = any(offer["time"] == point["stopped_at"] for offer in offers)
             if not is_repeated and _is_available(point):
@@ -121,7 +121,7 @@ class Points(object):
         return offers
 
     def _apply(self, record):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         done = record.get("done", ())
         if "begun" not in done or record.get("failure") or record["stopped_at"] == self._applied:
             return
@@ -134,7 +134,7 @@ class Points(object):
             self._stopped_server = None
 
     def _apply_undo(self, record):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         if "replaced" in record["done"]:
             for point in reversed(self.points):
                 point.update(is_undone=True, is_open=False)
@@ -147,7 +147,7 @@ class Points(object):
             self._stopped_server = record["former"]
 
     def _apply_restore(self, record):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         self.points = [point for point in self.points if not point["is_undone"]]
         if self.points and self.points[-1]["stopped_at"] == record["stopped_at"]:
             self.points.pop()  # it was stored while the restore was unfinished
@@ -177,7 +177,7 @@ class Points(object):
         self.points.append(point)
 
     def _new_point(self, record):
-        # type: (Dict[str, Any]) -> Point
+        # type: (dict[str, t.Any]) -> Point
         point = {key: record[key] for key in _FROM_RECORD + ("saved", "kept", "former")}
         if record["follows_unfinished"] and self._stopped_server:
             point["former"] = dict(self._stopped_server, package_path=record["former"]["package_path"])
@@ -189,7 +189,7 @@ class Points(object):
         return dict(point, former_state=record.get("former_state"), backups={}, is_listed=False, is_undone=False)
 
     def _obstacle(self, record, point):
-        # type: (Dict[str, Any], Point) -> str
+        # type: (dict[str, t.Any], Point) -> str
         if record["manifest"].get("rebuild"):
             return "it was a rebuild of one member, whose former files may have documents that were purged since"
         if "set_aside" not in record["done"]:
@@ -205,7 +205,7 @@ class Points(object):
 
 
 def _offer(name, point):
-    # type: (str, Point) -> Dict[str, Any]
+    # type: (str, Point) -> dict[str, t.Any]
     manifest = point["manifest"]
     return {
         "name": name,

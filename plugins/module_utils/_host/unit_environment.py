@@ -12,7 +12,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
-from .._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from . import procfs, unit_files
 
 PROPERTIES = (
@@ -23,7 +23,7 @@ UNKNOWN_VERSION = 0
 
 
 def at_next_start(name, run, root="", files=None):
-    # type: (str, Callable[[List[str]], Any], str, Optional[List[str]]) -> Dict[str, str]
+    # type: (str, t.Callable[[list[str]], t.Any], str, t.Optional[list[str]]) -> dict[str, str]
     """Return the variables that a service will get.
 
     files: environment files that apply before the unit's own. For an init script, only they count.
@@ -40,7 +40,7 @@ def at_next_start(name, run, root="", files=None):
 
 
 def of_unit(unit, run, root="", inherited=None):
-    # type: (Dict[str, List[str]], Callable[[List[str]], Any], str, Optional[Dict[str, str]]) -> Dict[str, str]
+    # type: (dict[str, list[str]], t.Callable[[list[str]], t.Any], str, t.Optional[dict[str, str]]) -> dict[str, str]
     """Return the variables of a unit's properties or directives.
 
     Its files override Environment=, which overrides inherited. UnsetEnvironment= then removes a NAME or a NAME=VALUE.
@@ -54,14 +54,14 @@ def of_unit(unit, run, root="", inherited=None):
 
 
 def of_manager(run):
-    # type: (Callable[[List[str]], Any]) -> Dict[str, str]
+    # type: (t.Callable[[list[str]], t.Any]) -> dict[str, str]
     """Return the variables that systemd gives to every unit."""
     output = to_native(run(["systemctl", "show-environment"]).out)
     return unit_files.assignments(unit_files.words(output))
 
 
 def of_files(paths, run):
-    # type: (List[str], Callable[[List[str]], Any]) -> Dict[str, str]
+    # type: (list[str], t.Callable[[list[str]], t.Any]) -> dict[str, str]
     """Return the variables of environment files, as this node's systemd reads them."""
     # The version matters only for a backslash.
     has_backslash = any("\\" in procfs.read_text(path) for path in paths)
@@ -70,13 +70,13 @@ def of_files(paths, run):
 
 
 def _systemd_version(run):
-    # type: (Callable[[List[str]], Any]) -> int
+    # type: (t.Callable[[list[str]], t.Any]) -> int
     match = re.search(r"\d+", run(["systemctl", "--version"]).out)
     return int(match.group()) if match else UNKNOWN_VERSION
 
 
 def with_another_unit(name, run, overridden, root=""):
-    # type: (str, Callable[[List[str]], Any], List[str], str) -> Dict[str, Tuple[str, str]]
+    # type: (str, t.Callable[[list[str]], t.Any], list[str], str) -> dict[str, tuple[str, str]]
     """Return the value and source of each variable that stays when a package replaces the unit's main file.
 
     These come from the drop-ins, their environment files and systemd itself. overridden: the variables that the new
@@ -107,6 +107,6 @@ def with_another_unit(name, run, overridden, root=""):
 
 
 def show(name, run):
-    # type: (str, Callable[[List[str]], Any]) -> Dict[str, List[str]]
+    # type: (str, t.Callable[[list[str]], t.Any]) -> dict[str, list[str]]
     """Return the PROPERTIES of a unit; none on a node without systemd."""
     return unit_files.properties(run(["systemctl", "show", name, "--property", PROPERTIES]).out)

@@ -24,8 +24,8 @@ import socket
 
 from ansible.module_utils.common.text.converters import to_native
 
+from .. import _annotations as t  # noqa: F401
 from .._limits import CONFIGURATION
-from .._typing import Dict, List, Match  # noqa: F401
 from . import procfs
 
 DIRECTORIES = [parent + "/systemd/system" for parent in ("/etc", "/run", "/usr/local/lib", "/lib", "/usr/lib")]
@@ -55,7 +55,7 @@ _COMMAND_PREFIXES = "@-:+!"
 
 
 def file_variables(paths, version):
-    # type: (List[str], int) -> Dict[str, str]
+    # type: (list[str], int) -> dict[str, str]
     """Return the variables that a version of systemd reads from environment files. The last assignment counts.
 
     A line with an invalid name, such as "export GOGC", is ignored.
@@ -89,13 +89,13 @@ def _bare_text(rest):
 
 
 def _captured_text(match):
-    # type: (Match[str]) -> str
+    # type: (t.Match[str]) -> str
     """Return what the groups of a match captured. In re.sub(), this drops the rest of the match."""
     return "".join(match.groups(""))
 
 
 def script_variables(paths):
-    # type: (List[str]) -> Dict[str, str]
+    # type: (list[str]) -> dict[str, str]
     """Return the assignments of files that an init script sources, without expanding variables."""
     entries = []
     for path in paths:
@@ -113,7 +113,7 @@ def _read_environment_file(path):
 
 
 def words(text):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Split the value of a directive or a property into words, and resolve their quotes and C escapes."""
     resolved = []
     for word in re.finditer(_WORD, text):
@@ -124,7 +124,7 @@ def words(text):
 
 
 def _escaped_character(match):
-    # type: (Match[str]) -> str
+    # type: (t.Match[str]) -> str
     """Return the character that a match of _C_ESCAPE stands for. An unknown letter stands for itself."""
     code = match.group(1)
     if len(code) == 1:
@@ -135,7 +135,7 @@ def _escaped_character(match):
 
 
 def assignments(entries):
-    # type: (List[str]) -> Dict[str, str]
+    # type: (list[str]) -> dict[str, str]
     """Return the variables of the entries that have the form NAME=VALUE with a valid name."""
     variables = {}
     for entry in entries:
@@ -146,7 +146,7 @@ def assignments(entries):
 
 
 def drop_ins(shown, root=""):
-    # type: (Dict[str, List[str]], str) -> List[str]
+    # type: (dict[str, list[str]], str) -> list[str]
     """Return the drop-ins that a unit has after a reload, in the order in which they apply. shown: its properties."""
     paths = [root + path for path in words(value(shown, "DropInPaths"))]
     for directory in reversed(DIRECTORIES):
@@ -157,7 +157,7 @@ def drop_ins(shown, root=""):
 
 
 def fragment(shown, root=""):
-    # type: (Dict[str, List[str]], str) -> List[str]
+    # type: (dict[str, list[str]], str) -> list[str]
     """Return a list with the unit's main file after a reload, or [] if it has none."""
     candidates = [os.path.join(directory, value(shown, "Id")) for directory in DIRECTORIES]
     candidates += shown.get("FragmentPath", [])
@@ -168,7 +168,7 @@ def fragment(shown, root=""):
 
 
 def is_stale(shown, root=""):
-    # type: (Dict[str, List[str]], str) -> bool
+    # type: (dict[str, list[str]], str) -> bool
     """Return whether a unit's files have changes that systemd has not loaded. An empty new drop-in is no change."""
     # NeedDaemonReload misses the drop-ins in a new directory.
     loaded_names = [os.path.basename(path) for path in words(value(shown, "DropInPaths"))]
@@ -178,13 +178,13 @@ def is_stale(shown, root=""):
 
 
 def directives(paths, unit):
-    # type: (List[str], str) -> Dict[str, List[str]]
+    # type: (list[str], str) -> dict[str, list[str]]
     """Return the values of each directive in [Service] of the files. An empty value resets the list.
 
     unit is the unit's name, from which specifiers such as %i are replaced. An unknown specifier stays as it is.
     """
     specifiers = _specifiers(unit)
-    values = {}  # type: Dict[str, List[str]]
+    values = {}  # type: dict[str, list[str]]
     for path in paths:
         section = ""
         for line in _logical_lines(path):
@@ -203,14 +203,14 @@ def directives(paths, unit):
 
 
 def _logical_lines(path):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the lines of a unit file without its comment lines, and with continued lines joined."""
     without_comments = re.sub(r"(?m)^[ \t]*[#;].*\n?", "", procfs.read_text(path))
     return re.sub(r"\\\r?\n", " ", without_comments).splitlines()
 
 
 def _specifiers(unit):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     """Return what the specifiers of systemd.unit(5) stand for in a system unit with this name."""
     name = unit.rpartition(".")[0]
     prefix, _at_sign, instance = name.partition("@")
@@ -237,9 +237,9 @@ def _specifiers(unit):
 
 
 def properties(text):
-    # type: (str) -> Dict[str, List[str]]
+    # type: (str) -> dict[str, list[str]]
     """Parse systemctl show into lists of values by property, because some repeat. Empty properties are left out."""
-    shown = {}  # type: Dict[str, List[str]]
+    shown = {}  # type: dict[str, list[str]]
     for line in to_native(text).splitlines():
         key, _equals, content = line.partition("=")
         if content:
@@ -248,7 +248,7 @@ def properties(text):
 
 
 def after_reload(shown, root=""):
-    # type: (Dict[str, List[str]], str) -> Dict[str, List[str]]
+    # type: (dict[str, list[str]], str) -> dict[str, list[str]]
     """Return the directives of a unit that is stale and has a main file. Otherwise return shown itself."""
     if not is_stale(shown, root):
         return shown
@@ -259,20 +259,20 @@ def after_reload(shown, root=""):
 
 
 def value(unit, key):
-    # type: (Dict[str, List[str]], str) -> str
+    # type: (dict[str, list[str]], str) -> str
     """Return the last value of a property or directive, or "" if it has none."""
     values = unit.get(key)
     return values[-1] if values else ""
 
 
 def commands(unit, key="ExecStart"):
-    # type: (Dict[str, List[str]], str) -> List[List[str]]
+    # type: (dict[str, list[str]], str) -> list[list[str]]
     """Return each command as its program, without prefixes such as "-", and the words of its arguments."""
     return [_command(text) for text in unit.get(key, [])]
 
 
 def _command(text):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     match = re.match(_SHOWN_COMMAND, text)
     parts = list(match.groups()) if match else words(text)
     program = parts[0].lstrip(_COMMAND_PREFIXES)
@@ -285,7 +285,7 @@ def _command(text):
 
 
 def file_patterns(unit):
-    # type: (Dict[str, List[str]]) -> List[str]
+    # type: (dict[str, list[str]]) -> list[str]
     """Return the glob patterns of a unit's environment files. That of an optional file begins with "-"."""
     patterns = []
     # systemd before 240 shows the property under the singular name, which is also that of the directive.
@@ -297,9 +297,9 @@ def file_patterns(unit):
 
 
 def environment_files(unit, root=""):
-    # type: (Dict[str, List[str]], str) -> List[str]
+    # type: (dict[str, list[str]], str) -> list[str]
     """Return the environment files that exist, in the order in which they apply."""
-    paths = []  # type: List[str]
+    paths = []  # type: list[str]
     for pattern in file_patterns(unit):
         paths += sorted(glob.glob(root + pattern.lstrip("-")))
     return paths

@@ -20,7 +20,7 @@ import os
 import re
 import stat
 
-from .._typing import Any, Callable, Dict, Iterator, List  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from . import unit_files
 from .account import account_for, has_access
 from .restart import start_command
@@ -33,7 +33,7 @@ MAY_FAIL = r"^[@:+!]*-| ; ignore_errors=yes"
 
 
 def blockers(shown, run, root=""):
-    # type: (Dict[str, List[str]], Callable[[List[str]], Any], str) -> List[str]
+    # type: (dict[str, list[str]], t.Callable[[list[str]], t.Any], str) -> list[str]
     """Return the reasons why a unit cannot start. shown: its properties."""
     unit = unit_files.after_reload(shown, root)
     reasons = []
@@ -66,7 +66,7 @@ def _is_literal(path):
 
 
 def start_commands(name, run):
-    # type: (str, Callable[[List[str]], Any]) -> List[List[str]]
+    # type: (str, t.Callable[[list[str]], t.Any]) -> list[list[str]]
     """Return the commands that a unit needs to start, each beginning with its program."""
     keys = ["ExecStartPre", "ExecStart", "ExecStartPost"]
     shown = unit_files.properties(run(["systemctl", "show", name, "--property", ",".join(keys)]).out)
@@ -74,16 +74,16 @@ def start_commands(name, run):
 
 
 def _required_commands(unit, keys):
-    # type: (Dict[str, List[str]], List[str]) -> List[List[str]]
+    # type: (dict[str, list[str]], list[str]) -> list[list[str]]
     """Return the commands of these directives, without those that may fail."""
-    texts = []  # type: List[str]
+    texts = []  # type: list[str]
     for key in keys:
         texts += [text for text in unit.get(key, []) if not re.search(MAY_FAIL, text)]
     return unit_files.commands({"ExecStart": texts})
 
 
 def _unusable_dependencies(shown, run):
-    # type: (Dict[str, List[str]], Callable[[List[str]], Any]) -> Iterator[str]
+    # type: (dict[str, list[str]], t.Callable[[list[str]], t.Any]) -> t.Iterator[str]
     """Yield a reason for each required service that systemd cannot load. Other types of unit are not checked."""
     for name in unit_files.words(" ".join(shown.get("Requires", []) + shown.get("BindsTo", []))):
         if not re.match(r"\w[\w@.-]*\.service$", name):
@@ -95,7 +95,7 @@ def _unusable_dependencies(shown, run):
 
 
 def denied(shown, process, root=""):
-    # type: (Dict[str, List[str]], Dict[str, Any], str) -> List[str]
+    # type: (dict[str, list[str]], dict[str, t.Any], str) -> list[str]
     """Return a list with one reason if the unit's user cannot execute its start command, or else [].
 
     process is the running server. The check needs it to run as the unit's user.

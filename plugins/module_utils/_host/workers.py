@@ -14,8 +14,8 @@ import select
 import time
 import traceback
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, error_in
-from .._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from . import procfs
 
 MOST = 8
@@ -26,7 +26,7 @@ MEGABYTE = 10**6
 ARGUMENTS = {
     "workers": {"type": "int", "default": 0},
     "bandwidth": {"type": "float", "default": 0},
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 
 
 def idle_cores():
@@ -69,14 +69,14 @@ class Throttle(object):
 
 
 def results(work, items, count):
-    # type: (Callable[[Any], Any], Iterator[Any], int) -> Iterator[Any]
+    # type: (t.Callable[[t.Any], t.Any], t.Iterator[t.Any], int) -> t.Iterator[t.Any]
     """Yield work(item) for each item, in any order, from up to count processes.
 
     An item is taken only when a process is free. With a count of 1, this process does the work. Otherwise a worker's
     exception, or its death, is raised as FleetError.
     """
-    workers = []  # type: List[_Worker]
-    busy = []  # type: List[Any]  # the connections on which a result is due
+    workers = []  # type: list[_Worker]
+    busy = []  # type: list[t.Any]  # the connections on which a result is due
     try:
         for item in items:
             if count == 1:
@@ -102,15 +102,15 @@ class _Worker(object):
     """A child process, and the parent's end of the pipe to it."""
 
     def __init__(self, process, connection):
-        # type: (Any, Any) -> None
+        # type: (t.Any, t.Any) -> None
         self.process = process
         self.connection = connection
 
 
 def _start_worker(work, workers):
-    # type: (Callable[[Any], Any], List[_Worker]) -> None
+    # type: (t.Callable[[t.Any], t.Any], list[_Worker]) -> None
     """Fork one more worker, and add it to workers."""
-    context = multiprocessing  # type: Any
+    context = multiprocessing  # type: t.Any
     if hasattr(multiprocessing, "get_context"):  # Python 2.7 always forks
         context = multiprocessing.get_context("fork")
     parent_end, worker_end = context.Pipe()
@@ -122,12 +122,12 @@ def _start_worker(work, workers):
 
 
 def _free_connection(workers, busy):
-    # type: (List[_Worker], List[Any]) -> Any
+    # type: (list[_Worker], list[t.Any]) -> t.Any
     return next(worker.connection for worker in workers if worker.connection not in busy)
 
 
 def _serve(work, connection, parent_ends):
-    # type: (Callable[[Any], Any], Any, List[Any]) -> None
+    # type: (t.Callable[[t.Any], t.Any], t.Any, list[t.Any]) -> None
     """In a worker: answer each item with its outcome, until the parent closes the pipe."""
     # Without these inherited ends, the pipe closes when the parent dies, and the worker ends with it.
     for parent_end in parent_ends:
@@ -140,7 +140,7 @@ def _serve(work, connection, parent_ends):
 
 
 def _outcome(work, item):
-    # type: (Callable[[Any], Any], Any) -> Tuple[Any, Optional[Tuple[Dict[str, Any], Dict[str, Any]]]]
+    # type: (t.Callable[[t.Any], t.Any], t.Any) -> tuple[t.Any, t.Optional[tuple[dict[str, t.Any], dict[str, t.Any]]]]
     """Return the result of work(item) and None, or None and the fields and facts of its error."""
     # The exception itself is not sent, because one with its own constructor does not survive pickling.
     try:
@@ -152,7 +152,7 @@ def _outcome(work, item):
 
 
 def _receive(busy):
-    # type: (List[Any]) -> Any
+    # type: (list[t.Any]) -> t.Any
     """Wait for the next result of any busy connection, and remove that connection from busy."""
     readable, _writable, _failed = select.select(busy, [], [])
     connection = readable[0]

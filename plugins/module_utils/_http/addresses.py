@@ -14,15 +14,15 @@ import socket
 
 from ansible.module_utils.common.validation import check_type_dict, check_type_int, check_type_str
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from .._typing import Any, Dict, List, Optional, Sequence, Tuple  # noqa: F401
 
 HOST_AND_PORT = re.compile(r"(?:\[(.+)\]|([^:]+))(?::(\d+))?$")
 PLAIN_ADDRESS = re.compile(r"[\w.:%\[\]-]+$", re.UNICODE)
 
 
 def split_address(text):
-    # type: (str) -> Tuple[str, Optional[int]]
+    # type: (str) -> tuple[str, t.Optional[int]]
     """Return the host, and the port or None, of "db1", "10.0.0.1:5984", "[::1]:5984" or "::1"."""
     match = HOST_AND_PORT.match(text)
     if not match:  # an IPv6 address without brackets
@@ -32,12 +32,12 @@ def split_address(text):
 
 
 def parse_server(entry, option, further_keys=()):
-    # type: (Any, str, Sequence[str]) -> Dict[str, Any]
+    # type: (t.Any, str, t.Sequence[str]) -> dict[str, t.Any]
     """Return host, port and the further keys of an entry of a list option: HOST, HOST:PORT or a dictionary.
 
     Ansible validates suboptions only where every entry must be a dictionary.
     """
-    server = dict.fromkeys(further_keys)  # type: Dict[str, Any]
+    server = dict.fromkeys(further_keys)  # type: dict[str, t.Any]
     if isinstance(entry, (str, type(u""))) and PLAIN_ADDRESS.match(entry):
         host, port = split_address(entry)
         return dict(server, host=host, port=port)
@@ -64,7 +64,7 @@ def parse_server(entry, option, further_keys=()):
 
 
 def resolve(host):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the addresses of a name, or none if it does not resolve."""
     try:
         endpoints = socket.getaddrinfo(host, None, 0, socket.SOCK_STREAM)

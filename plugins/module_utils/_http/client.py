@@ -20,10 +20,10 @@ import ssl
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._runtime.current import runtime
 from .._stdlib import HTTPConnection, HTTPException, HTTPSConnection, urlencode, urlsplit
-from .._typing import Any, Dict, Iterator, Optional  # noqa: F401
 from . import connection, routing
 
 Reply = collections.namedtuple("Reply", ["code", "text", "headers"])
@@ -36,7 +36,7 @@ TLS_ERRORS = (ssl.SSLError, getattr(ssl, "CertificateError", ssl.SSLError))
 
 
 def basic_auth(username, password):
-    # type: (Any, Any) -> Dict[str, str]
+    # type: (t.Any, t.Any) -> dict[str, str]
     """Return the Authorization header, or no header without a user name."""
     if not username:
         return {}
@@ -48,7 +48,7 @@ class HttpClient(object):
     """A keep-alive connection to one server. server describes it in error messages."""
 
     def __init__(self, params, server):
-        # type: (Dict[str, Any], str) -> None
+        # type: (dict[str, t.Any], str) -> None
         self.url = connection.base_url(params)
         self._server = server
         self._headers = basic_auth(params["username"], params["password"])
@@ -57,14 +57,14 @@ class HttpClient(object):
         self._http = _connection(params)
 
     def send(self, method, path, data=None, headers=None):
-        # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Reply
+        # type: (str, str, t.Optional[bytes], t.Optional[dict[str, str]]) -> Reply
         """Return the response, whatever its status. After a failure, the next request reconnects."""
         with self.stream(method, path, data, headers) as response:
             return Reply(response.status, to_native(response.read(), errors="surrogate_or_replace"), response)
 
     @contextlib.contextmanager
     def stream(self, method, path, data=None, headers=None):
-        # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Iterator[Any]
+        # type: (str, str, t.Optional[bytes], t.Optional[dict[str, str]]) -> t.Iterator[t.Any]
         """Yield the unread response. Read it to its end, or call close()."""
         try:
             if routing.current() and not self._http.sock:
@@ -93,14 +93,14 @@ class StdlibSession(object):
     """Replaces requests.Session in a product's client. One connection per request; no cookies and no streaming."""
 
     def __init__(self, params, server):
-        # type: (Dict[str, Any], str) -> None
-        self.auth = (None, None)  # type: Any
+        # type: (dict[str, t.Any], str) -> None
+        self.auth = (None, None)  # type: t.Any
         self.headers = {"Connection": "close"}
         self._params = params
         self._server = server
 
     def request(self, method, url, data=None, headers=None, **_options):
-        # type: (str, str, Any, Optional[Dict[str, str]], Any) -> Response
+        # type: (str, str, t.Any, t.Optional[dict[str, str]], t.Any) -> Response
         """Send one request. The timeout and the TLS settings come from the module's parameters."""
         parts = urlsplit(to_native(url))
         params = dict(self._params, host=parts.hostname, port=parts.port, ssl=parts.scheme == "https")
@@ -122,7 +122,7 @@ class StdlibSession(object):
 
 
 def _routed_socket(params):
-    # type: (Dict[str, Any]) -> Any
+    # type: (dict[str, t.Any]) -> t.Any
     """Return a socket on the controller's route to the server, after the TLS handshake if there is one."""
     host = to_native(params["host"]).strip("[]")
     connected = routing.connect(host, int(params["port"]), params["timeout"], needs_privacy=not params["ssl"])
@@ -133,7 +133,7 @@ def _routed_socket(params):
 
 
 def _connection(params):
-    # type: (Dict[str, Any]) -> Any
+    # type: (dict[str, t.Any]) -> t.Any
     """Return a connection that the first request opens."""
     host = to_native(params["host"]).strip("[]")
     port = int(params["port"])

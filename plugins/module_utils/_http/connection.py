@@ -16,8 +16,8 @@ import ssl
 
 from ansible.module_utils.common.text.converters import to_native
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from .._typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Tuple  # noqa: F401
 from .addresses import parse_server
 
 USER_AGENT = "dbfleet"
@@ -68,23 +68,23 @@ TLS_FAILURES = (
 )
 
 
-_contexts = {}  # type: Dict[Tuple[bool, Optional[str]], Any]
+_contexts = {}  # type: dict[tuple[bool, t.Optional[str]], t.Any]
 
 ADDRESS = {"host": {"type": "str", "required": True}, "port": {"type": "int"}}
 """The options of one of several servers, see target()."""
-SERVERS = {"type": "list", "elements": "raw", "options": ADDRESS}  # type: Dict[str, Any]
+SERVERS = {"type": "list", "elements": "raw", "options": ADDRESS}  # type: dict[str, t.Any]
 """A list of servers, whose entries are read with addresses.parse_server()."""
 
 HOST_ALIASES = ["hostname", "login_host"]
 LOGIN = {
     "username": {"type": "str", "aliases": ["login_user", "login_username"]},
     "password": {"type": "str", "no_log": True, "aliases": ["login_password"]},
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 """The aliases are the names in the modules of community.general and community.postgresql."""
 
 
 def arguments(port):
-    # type: (int) -> Dict[str, Dict[str, Any]]
+    # type: (int) -> dict[str, dict[str, t.Any]]
     """Return the options of a module that queries one server."""
     return {
         "host": {"type": "str", "default": "localhost", "aliases": HOST_ALIASES},
@@ -99,7 +99,7 @@ def arguments(port):
 
 
 def targets(params, option, further_keys=()):
-    # type: (Dict[str, Any], str, Sequence[str]) -> List[Dict[str, Any]]
+    # type: (dict[str, t.Any], str, t.Sequence[str]) -> list[dict[str, t.Any]]
     """Return target() for each server in a list option, which must not be empty. See parse_server() for its entries."""
     if not params[option]:
         raise FleetError(
@@ -109,7 +109,7 @@ def targets(params, option, further_keys=()):
 
 
 def target(params, server):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
     """Return the module's parameters for one server, with the common port as default."""
     merged = dict(params, **server)
     merged["port"] = server["port"] or params["port"]
@@ -117,7 +117,7 @@ def target(params, server):
 
 
 def query_server(params, response):
-    # type: (Dict[str, Any], Callable[[], Dict[str, Any]]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Callable[[], dict[str, t.Any]]) -> dict[str, t.Any]
     """Return one server's address with the result of response(), or with the FleetError that prevented it."""
     server = {"host": params["host"], "port": params["port"], "reached": False, "error": None, "reason": None}
     try:
@@ -127,7 +127,7 @@ def query_server(params, response):
 
 
 def base_url(params):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     scheme = "https" if params["ssl"] else "http"
     return "{0}://{1}:{2}".format(scheme, address(params["host"]), params["port"])
 
@@ -139,7 +139,7 @@ def address(host):
 
 
 def tls_context(validate_certs=True, ca_path=None):
-    # type: (bool, Optional[str]) -> Any
+    # type: (bool, t.Optional[str]) -> t.Any
     """Return a TLS context. Python before 2.7.9 has none: return None there, or raise SSLError if it must verify."""
     if not hasattr(ssl, "create_default_context"):
         if validate_certs:
@@ -156,7 +156,7 @@ def tls_context(validate_certs=True, ca_path=None):
 
 
 def allow_plain_ca(context):
-    # type: (Any) -> None
+    # type: (t.Any) -> None
     """Let a context accept the certificates that curl and Go accept. It still verifies chain, dates and name."""
     # From 3.13, Python requires extensions such as keyUsage, which a CA from "openssl req -x509" lacks.
     if hasattr(context, "verify_flags"):  # old versions of requests use pyOpenSSL, which is not strict
@@ -202,7 +202,7 @@ def root_cause(error):
 
 
 def error_text(content):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return the error of InfluxDB's {"error": "..."}, or the start of any other body."""
     text = to_native(content, errors="surrogate_or_replace")
     try:
@@ -213,7 +213,7 @@ def error_text(content):
 
 @contextlib.contextmanager
 def parsing(url, request, expected, remedy):
-    # type: (str, str, str, str) -> Iterator[None]
+    # type: (str, str, str, str) -> t.Iterator[None]
     """Convert errors from parsing an unexpected response to FleetError."""
     try:
         yield

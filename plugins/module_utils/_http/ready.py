@@ -21,12 +21,12 @@ import ssl
 
 from ansible.module_utils.common.text.converters import to_native
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import procfs
 from .._release import number
 from .._runtime.current import runtime
 from .._stdlib import HTTPConnection, HTTPException, urlsplit
-from .._typing import Any, Callable, List, Optional, Tuple  # noqa: F401
 from . import routing
 from .connection import USER_AGENT, tls_context
 
@@ -49,7 +49,7 @@ PEM = re.compile("-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.D
 
 
 def extract_version(text):
-    # type: (Optional[str]) -> str
+    # type: (t.Optional[str]) -> str
     """Extract 1.4.3 from "v1.4.3", "CouchDB/1.4.3 (Erlang OTP/25)" or "InfluxDB v1.4.3 (git: 0a1b2c3) (leveldb: 1.15)".
 
     For InfluxDB Enterprise, which reports two versions, return the Enterprise version.
@@ -82,7 +82,7 @@ def json_field(body, field):
 
 
 def _send_get(connection, target):
-    # type: (HTTPConnection, str) -> Any
+    # type: (HTTPConnection, str) -> t.Any
     """Send a GET without credentials, and return the response. Raises HTTPException if the peer does not speak HTTP."""
     connection.request("GET", target, headers={"Connection": "close", "User-Agent": USER_AGENT})
     response = connection.getresponse()
@@ -113,7 +113,7 @@ class Probe(object):
     def __init__(
         self, url, version="", header="X-Influxdb-Version", field=None, certificate=None, ca_path=None, timeout=600.0
     ):
-        # type: (str, str, str, Optional[str], Optional[str], Optional[str], float) -> None
+        # type: (str, str, str, t.Optional[str], t.Optional[str], t.Optional[str], float) -> None
         parts = urlsplit(url)
         if parts.scheme not in ("http", "https") or not parts.hostname:
             raise FleetError("{0!r} is not a valid URL".format(url), "http://HOST:PORT/PATH or https://HOST:PORT/PATH")
@@ -131,7 +131,7 @@ class Probe(object):
         self._target = parts.path or "/"
         if parts.query:
             self._target += "?" + parts.query
-        self._addresses = []  # type: List[Tuple[Any, ...]]
+        self._addresses = []  # type: list[tuple[t.Any, ...]]
 
     def passes(self, response):
         # type: (ProbeResult) -> bool
@@ -171,7 +171,7 @@ class Probe(object):
         return ProbeResult(response.status, extract_version(reported), "")
 
     def _connect(self, limit):
-        # type: (float) -> Any
+        # type: (float) -> t.Any
         """Connect to the first address that accepts. The name is resolved once."""
         if routing.current():
             # A probe has no login, and measures what clients see.
@@ -179,7 +179,7 @@ class Probe(object):
             return self._secured(routed) if self._tls else routed
         if not self._addresses:
             self._addresses = socket.getaddrinfo(self.host, self.port, 0, socket.SOCK_STREAM)
-        problem = None  # type: Optional[EnvironmentError]
+        problem = None  # type: t.Optional[EnvironmentError]
         for family, kind, protocol, _name, address in self._addresses:
             with runtime().network():
                 connected = socket.socket(family, kind, protocol)
@@ -193,7 +193,7 @@ class Probe(object):
         raise problem or socket.error("{0} has no address".format(self.host))
 
     def _secured(self, connected):
-        # type: (Any) -> Any
+        # type: (t.Any) -> t.Any
         """Return the socket after a TLS handshake in which the server's certificate was verified."""
         if not self._certificate:
             return tls_context(True, self._ca_path).wrap_socket(connected, server_hostname=self.host)
@@ -220,7 +220,7 @@ def own_certificate(path):
 
 
 def wait_ready(probe, clock, sleep, failing, advanced):
-    # type: (Probe, Callable[[], float], Callable[[float], Any], Callable[[], str], Callable[[], bool]) -> None
+    # type: (Probe, t.Callable[[], float], t.Callable[[float], t.Any], t.Callable[[], str], t.Callable[[], bool]) -> None
     """Poll until the probe passes, or raise FleetError.
 
     failing() returns a reason to give up early, or "". The timeout restarts if advanced() is true. The probe runs once

@@ -31,7 +31,7 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from .._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from .relay import CHUNK, HEADER, MARKER
 
 ENVIRONMENT = "DBFLEET_ROUTES"
@@ -49,9 +49,9 @@ SHOWN_LINES = 3
 CONNECTED = "0"
 """The relay's status line after a success. Any other has an errno and its text."""
 
-_active = []  # type: List[Any]
+_active = []  # type: list[t.Any]
 """The stack of routes that using() has applied."""
-_pools = {}  # type: Dict[Any, Any]
+_pools = {}  # type: dict[t.Any, t.Any]
 """The connection pools of shared_pool()."""
 _POOLS_LOCK = threading.Lock()
 
@@ -75,20 +75,20 @@ class SavedRoutes(object):
         return host in self._saved["required"]
 
     def relay(self, host):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         """Return the parameters of the relay to a host, or None if there is none."""
         return self._saved["relays"].get(host)
 
     def private_relays(self, host):
-        # type: (str) -> Iterable[Dict[str, Any]]
+        # type: (str) -> t.Iterable[dict[str, t.Any]]
         """Return the relays that may carry plain text to a host, best first; none if a direct connection may."""
-        relays = self._saved["private"].get(host, self._saved["reported"])  # type: List[Dict[str, Any]]
+        relays = self._saved["private"].get(host, self._saved["reported"])  # type: list[dict[str, t.Any]]
         return relays
 
 
 @contextlib.contextmanager
 def using(routes):
-    # type: (Any) -> Iterator[None]
+    # type: (t.Any) -> t.Iterator[None]
     """Apply routes to all connections of this process."""
     _active.append(routes)
     try:
@@ -101,7 +101,7 @@ def using(routes):
 
 
 def shared_pool(key, create):
-    # type: (Any, Callable[[], Any]) -> Any
+    # type: (t.Any, t.Callable[[], t.Any]) -> t.Any
     """Return the one pool for a key that all clients of the task use. Its close_shared() is called at the task's end.
 
     Modules create a client for each database, and each new relay costs an SSH session and a Python on the node.
@@ -113,7 +113,7 @@ def shared_pool(key, create):
 
 
 def current():
-    # type: () -> Any
+    # type: () -> t.Any
     """Return the routes of the running task; None on a node."""
     if not _active and os.environ.get(ENVIRONMENT):
         _active.append(SavedRoutes(os.environ[ENVIRONMENT]))
@@ -121,7 +121,7 @@ def current():
 
 
 def connect(host, port, timeout, needs_privacy):
-    # type: (str, int, float, bool) -> Any
+    # type: (str, int, float, bool) -> t.Any
     """Return a connected socket. Raises EnvironmentError like socket.create_connection().
 
     needs_privacy: the connection can carry a login or data, and has no TLS.
@@ -138,7 +138,7 @@ def connect(host, port, timeout, needs_privacy):
 
 
 def _connect_privately(routes, host, port, timeout):
-    # type: (Any, str, int, float) -> Any
+    # type: (t.Any, str, int, float) -> t.Any
     """Return a socket through the first private relay that starts, or None if the host has no such relays."""
     errors = []
     for relay in _relays_to_try(routes, routes.private_relays(host)):
@@ -153,7 +153,7 @@ def _connect_privately(routes, host, port, timeout):
 
 
 def _relays_to_try(routes, relays):
-    # type: (Any, Iterable[Dict[str, Any]]) -> Iterator[Dict[str, Any]]
+    # type: (t.Any, t.Iterable[dict[str, t.Any]]) -> t.Iterator[dict[str, t.Any]]
     """Yield the relays whose SSH has not failed recently. If all have failed, yield only the first."""
     failed = []
     has_working = False
@@ -169,13 +169,13 @@ def _relays_to_try(routes, relays):
 
 
 def _marker(routes, subject, state):
-    # type: (Any, str, str) -> str
+    # type: (t.Any, str, str) -> str
     """Return the path of a file that records a state for all processes of the run."""
     return os.path.join(routes.directory, "{0}.{1}".format(hashlib.sha256(to_bytes(subject)).hexdigest(), state))
 
 
 def _connect_by_any_route(routes, host, port, timeout):
-    # type: (Any, str, int, float) -> Any
+    # type: (t.Any, str, int, float) -> t.Any
     """Return a socket on the route that has worked before. The first time, prefer the direct one."""
     endpoint = u"{0} {1}".format(host, port)
     direct_marker = _marker(routes, endpoint, "direct")
@@ -199,7 +199,7 @@ def _connect_by_any_route(routes, host, port, timeout):
 
 
 def _remember(marker, connected, timeout):
-    # type: (str, Any, float) -> Any
+    # type: (str, t.Any, float) -> t.Any
     """Create the marker of the route that a socket has taken, and return the socket with the request's timeout."""
     open(marker, "a").close()
     connected.settimeout(timeout)
@@ -207,14 +207,14 @@ def _remember(marker, connected, timeout):
 
 
 def _direct(host, port, timeout):
-    # type: (str, int, float) -> Any
+    # type: (str, int, float) -> t.Any
     connected = socket.create_connection((host, port), timeout)
     connected.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     return connected
 
 
 def _relayed(relay, host, port, timeout):
-    # type: (Dict[str, Any], str, int, float) -> Any
+    # type: (dict[str, t.Any], str, int, float) -> t.Any
     """Return a socket that leads through ssh, which exits when the socket is closed."""
     program = _relay_program(relay, host, port, timeout)
     our_end, ssh_end = socket.socketpair()
@@ -236,7 +236,7 @@ def _relayed(relay, host, port, timeout):
 
 
 def _without_logout_output(session, timeout):
-    # type: (Any, float) -> Any
+    # type: (t.Any, float) -> t.Any
     """Return a socket that carries only the server's bytes, given that of a session whose relay has connected."""
     session.settimeout(None)
     client, client_peer = socket.socketpair()
@@ -257,7 +257,7 @@ def _without_logout_output(session, timeout):
 
 
 def _start_thread(function, *arguments):
-    # type: (Any, *Any) -> threading.Thread
+    # type: (t.Any, *t.Any) -> threading.Thread
     thread = threading.Thread(target=function, args=arguments)
     thread.daemon = True
     thread.start()
@@ -265,7 +265,7 @@ def _start_thread(function, *arguments):
 
 
 def _forward_requests(client, session):
-    # type: (Any, Any) -> None
+    # type: (t.Any, t.Any) -> None
     try:
         for data in iter(lambda: client.recv(CHUNK), b""):
             session.sendall(data)
@@ -275,7 +275,7 @@ def _forward_requests(client, session):
 
 
 def _forward_responses(session, client):
-    # type: (Any, Any) -> None
+    # type: (t.Any, t.Any) -> None
     """Forward the relay's chunks, until the session ends or continues with something else."""
     try:
         while True:
@@ -288,7 +288,7 @@ def _forward_responses(session, client):
 
 
 def _receive(session, length):
-    # type: (Any, int) -> bytes
+    # type: (t.Any, int) -> bytes
     data = b""
     while len(data) < length:
         received = session.recv(length - len(data))
@@ -299,7 +299,7 @@ def _receive(session, length):
 
 
 def _shut_down(connected, how):
-    # type: (Any, int) -> None
+    # type: (t.Any, int) -> None
     try:
         connected.shutdown(how)
     except EnvironmentError:
@@ -307,7 +307,7 @@ def _shut_down(connected, how):
 
 
 def _relay_program(relay, host, port, timeout):
-    # type: (Dict[str, Any], str, int, float) -> bytes
+    # type: (dict[str, t.Any], str, int, float) -> bytes
     """Return the source of relay.py, followed by the call of its serve()."""
     address = relay.get("address") or host
     template = "{0}\nserve({1}, {2:d}, {3}, {4:f})\n"
@@ -315,7 +315,7 @@ def _relay_program(relay, host, port, timeout):
 
 
 def _relay_error(node, status, ssh_output):
-    # type: (str, Optional[str], str) -> EnvironmentError
+    # type: (str, t.Optional[str], str) -> EnvironmentError
     """Return the error in a relay's status line. Without one, return the last messages of ssh as EHOSTUNREACH."""
     template = "{0}, through SSH to {1}"
     if status:
@@ -327,7 +327,7 @@ def _relay_error(node, status, ssh_output):
 
 
 def _start_relay(channel, program):
-    # type: (Any, bytes) -> Optional[str]
+    # type: (t.Any, bytes) -> t.Optional[str]
     """Send the relay's source and return its status line, or None if the session fails first."""
     line = b""
     try:

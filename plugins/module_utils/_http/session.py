@@ -18,13 +18,13 @@ import warnings
 
 from ansible.module_utils.basic import missing_required_lib
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from .._typing import Any, Dict, Iterator  # noqa: F401
 from . import connection, routing
 from .connection import USER_AGENT
 
 IMPORT_ERROR = None
-TLS_ERRORS = NETWORK_ERRORS = ()  # type: Any
+TLS_ERRORS = NETWORK_ERRORS = ()  # type: t.Any
 try:
     import requests
     import urllib3
@@ -40,7 +40,7 @@ _WARNING_FILTERS_LOCK = threading.Lock()
 
 
 def new_session(is_probe=False):
-    # type: (bool) -> Any
+    # type: (bool) -> t.Any
     """Return a session that follows the task's routes. Raises FleetError if requests is not installed.
 
     is_probe: the session sends no login and reads no data, so it takes the route of clients even without TLS.
@@ -56,7 +56,7 @@ def new_session(is_probe=False):
 
 
 def download_session():
-    # type: () -> Any
+    # type: () -> t.Any
     """Return a session that takes its proxies and its CA bundle from the environment, and follows no routes."""
     session = requests.Session()
     _adjust_adapters(session, is_routed=False)
@@ -64,12 +64,12 @@ def download_session():
 
 
 def _adjust_adapters(session, is_routed, is_probe=False):
-    # type: (Any, bool, bool) -> None
+    # type: (t.Any, bool, bool) -> None
     """Set how a session opens connections, also in the adapter that the influxdb library mounts later."""
     adapters = session.adapters
 
     def mount(prefix, adapter):
-        # type: (str, Any) -> None
+        # type: (str, t.Any) -> None
         if is_routed:
             adapter.poolmanager.pool_classes_by_scheme = {
                 "http": _routed_pool(urllib3.HTTPConnectionPool, needs_privacy=False) if is_probe else _private_pool,
@@ -85,7 +85,7 @@ def _adjust_adapters(session, is_routed, is_probe=False):
 
 
 def _prepare_pool(cert_verify, pool, url, verify, cert):
-    # type: (Any, Any, str, Any, Any) -> None
+    # type: (t.Any, t.Any, str, t.Any, t.Any) -> None
     """Extend an adapter's cert_verify(), which gets the pool of each request, with or without a proxy."""
     cert_verify(pool, url, verify, cert)
     if pool.scheme != "https":
@@ -107,7 +107,7 @@ def _silence_unverified_requests():
 
 
 def _tls_connection(connection_class, **options):
-    # type: (Any, Any) -> Any
+    # type: (t.Any, t.Any) -> t.Any
     """Return a connection of urllib3 that accepts a plain CA."""
     # urllib3 changes a context when it connects, so threads must not share one.
     if not options.get("ssl_context"):
@@ -118,7 +118,7 @@ def _tls_connection(connection_class, **options):
 
 
 def _routed_pool(pool, needs_privacy):
-    # type: (Any, bool) -> Any
+    # type: (t.Any, bool) -> t.Any
     """Return a subclass of a connection pool whose connections get their sockets from _new_socket()."""
     # _new_conn is private, but urllib3's own SOCKS support overrides it too.
     attributes = {"_new_conn": _new_socket, "needs_privacy": needs_privacy}
@@ -127,7 +127,7 @@ def _routed_pool(pool, needs_privacy):
 
 
 def _private_pool(host, port, **options):
-    # type: (str, int, Any) -> Any
+    # type: (str, int, t.Any) -> t.Any
     """Return the task's pool for a server without TLS. Logins and cookies belong to requests, not to connections."""
     routed_pool = _routed_pool(urllib3.HTTPConnectionPool, needs_privacy=True)
     methods = {"close": lambda _pool: None, "close_shared": routed_pool.close}  # a session closes its pools
@@ -136,7 +136,7 @@ def _private_pool(host, port, **options):
 
 
 def _new_socket(http):
-    # type: (Any) -> Any
+    # type: (t.Any) -> t.Any
     """Return the socket for a connection of urllib3, or raise that library's exceptions."""
     try:
         return routing.connect(http._dns_host, http.port, http.timeout, http.needs_privacy)
@@ -147,7 +147,7 @@ def _new_socket(http):
 
 
 def verification(params):
-    # type: (Dict[str, Any]) -> Any
+    # type: (dict[str, t.Any]) -> t.Any
     """Return the verify argument of requests: a boolean or a CA file."""
     path = params["ca_path"]
     if not params["ssl"] or not params["validate_certs"]:
@@ -159,7 +159,7 @@ def verification(params):
 
 @contextlib.contextmanager
 def request_errors(url, server):
-    # type: (str, str) -> Iterator[None]
+    # type: (str, str) -> t.Iterator[None]
     """Convert exceptions of requests to FleetError. They hold no credentials, which are never in the URL."""
     try:
         yield

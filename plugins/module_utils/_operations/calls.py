@@ -19,10 +19,10 @@ from importlib import import_module
 
 from ansible.module_utils.common.arg_spec import ModuleArgumentSpecValidator
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, execute_operation, without_aliases, without_secrets
 from .._host import scratch
 from .._host.store import native
-from .._typing import Any, Dict, List  # noqa: F401
 
 # As a list with no_log, each of its words would count as a secret.
 ARGUMENTS = {"calls": {"type": "str", "required": True, "no_log": True}}
@@ -45,7 +45,7 @@ def main():
 
 
 def _label(call):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Name a call in the node's log, without the arguments that may be secret."""
     if "state" in call["arguments"]:
         return "{0} state={1}".format(call["module"], call["arguments"]["state"])
@@ -53,7 +53,7 @@ def _label(call):
 
 
 def run_calls(calls, check_mode):
-    # type: (List[Dict[str, Any]], bool) -> List[Dict[str, Any]]
+    # type: (list[dict[str, t.Any]], bool) -> list[dict[str, t.Any]]
     """Return the results of the calls that have run."""
     responses = []
     for call in calls:
@@ -65,10 +65,10 @@ def run_calls(calls, check_mode):
 
 
 def _response(name, arguments, check_mode):
-    # type: (str, Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (str, dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return the masked result of one operation, also if it fails."""
     package, _dot, _own_name = __name__.rpartition(".")
-    operation = import_module(package + "." + name)  # type: Any
+    operation = import_module(package + "." + name)  # type: t.Any
     if check_mode and not getattr(operation, "SUPPORTS_CHECK_MODE", True):
         return {"changed": False, "skipped": True, "msg": "{0} does not support check mode".format(name)}
 
@@ -85,7 +85,7 @@ def _response(name, arguments, check_mode):
 
 
 def _result(operation, params, check_mode):
-    # type: (Any, Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (t.Any, dict[str, t.Any], bool) -> dict[str, t.Any]
     try:
         return dict(execute_operation(operation.execute, params, check_mode))
     except FleetError as error:

@@ -17,12 +17,12 @@ __metaclass__ = type
 
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._couchdb.api.client import connect_locally
 from .._couchdb.node.baseline import Baseline
 from .._couchdb.node.copies import ON_NODE_ARGUMENTS
 from .._couchdb.node.stalled_logins import PatientClient
 from .._host.job import monotonic
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = dict(
     ON_NODE_ARGUMENTS,
@@ -31,12 +31,12 @@ ARGUMENTS = dict(
     home={"type": "path"},  # with it, completing a baseline queries only the shards whose files have changed
     views={"type": "bool", "default": True},
 )
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 SUPPORTS_CHECK_MODE = False
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     client = connect_locally(params)
     baseline = Baseline(client, params, shard_client=PatientClient(client, monotonic, time.sleep))
     if params["state"] == "recorded":

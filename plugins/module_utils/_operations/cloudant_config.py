@@ -12,9 +12,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._couchdb.config.own_settings import OwnSettings
 from .._errors import FleetError
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["prepared", "settled"], "required": True},
@@ -25,11 +25,11 @@ ARGUMENTS = {
     "etc_dir": {"type": "path", "default": "/opt/couchdb/etc"},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
 }
-SPEC = {"argument_spec": ARGUMENTS, "required_if": [("state", "prepared", ["source"])]}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS, "required_if": [("state", "prepared", ["source"])]}  # type: dict[str, t.Any]
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Prepare or settle the configuration for a version, and return the files that changed."""
     should_write = not check_mode
     try:

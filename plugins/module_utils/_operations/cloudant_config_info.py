@@ -14,6 +14,7 @@ __metaclass__ = type
 import io
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .. import _limits
 from .._couchdb.api.api import api_version
 from .._couchdb.backup.locations import Installation
@@ -21,7 +22,6 @@ from .._couchdb.config import config_checks, erlang, package_scripts
 from .._couchdb.config.config import dangling_ini_links, ini_files
 from .._host.command import run_command
 from .._runtime.current import runtime
-from .._typing import Any, Dict, List, Optional  # noqa: F401
 from .._version_rules.couchdb import LAST_KEY_WINS
 
 ARGUMENTS = {
@@ -38,13 +38,13 @@ SPEC = {
     "argument_spec": ARGUMENTS,
     "required_by": {"target": "version"},
     "required_if": [("locate", True, ["version"])],
-}  # type: Dict[str, Any]
+}  # type: dict[str, t.Any]
 
 
 def info(etc, version=None):
-    # type: (str, Optional[str]) -> Dict[str, Any]
+    # type: (str, t.Optional[str]) -> dict[str, t.Any]
     """Return the ini files and vm.args. With a version, each file says whether the first of a repeated key wins."""
-    files = []  # type: List[Dict[str, Any]]
+    files = []  # type: list[dict[str, t.Any]]
     for path in ini_files(etc):
         files.append({"path": path, "content": _read(path), "writable": os.access(path, os.W_OK)})
     if version:
@@ -53,7 +53,7 @@ def info(etc, version=None):
 
     vm_args_path = os.path.join(etc, "vm.args")
     vm_args = _read(vm_args_path) if os.path.exists(vm_args_path) else ""
-    result = {"changed": False, "files": files, "vm_args": vm_args}  # type: Dict[str, Any]
+    result = {"changed": False, "files": files, "vm_args": vm_args}  # type: dict[str, t.Any]
     dangling_links = dangling_ini_links(etc)
     if dangling_links:
         result["dangling_links"] = dangling_links
@@ -69,14 +69,14 @@ def _read(path):
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return the configuration files and, with a target version, the findings about an upgrade to it."""
     if params["locate"]:
         return {"changed": False, "locations": Installation(params["etc_dir"], params["version"]).locations()}
     result = info(params["etc_dir"], params["version"])
     if params["target"]:
         scripts = package_scripts.of_node(params["package"], params["state_dir"], params["target"], run_command)
-        erlang_arguments = []  # type: List[str]
+        erlang_arguments = []  # type: list[str]
         for process in runtime().processes(erlang.PROGRAM):
             erlang_arguments.extend(process["args"])
         result["findings"] = config_checks.check(params, scripts + params["scripts"], erlang_arguments)

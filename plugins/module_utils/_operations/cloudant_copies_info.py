@@ -14,20 +14,20 @@ __metaclass__ = type
 
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.job import bounded
 from .._couchdb.api.client import connect_locally
 from .._couchdb.backup.sequences import sequences
 from .._couchdb.node.copies import ARGUMENTS, record
 from .._couchdb.node.stalled_logins import PatientClient
 from .._host.job import monotonic
-from .._typing import Any, Dict  # noqa: F401
 
-SPEC = {"argument_spec": dict(ARGUMENTS, database_dir={"type": "path"})}  # type: Dict[str, Any]
+SPEC = {"argument_spec": dict(ARGUMENTS, database_dir={"type": "path"})}  # type: dict[str, t.Any]
 READ_SECONDS = 600
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     directory = params.get("database_dir")
     if directory:
         return bounded(lambda: {"changed": False, "sequences": sequences(directory)}, directory, READ_SECONDS)

@@ -14,15 +14,15 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._cloudant_local.host import Host
 from .._cloudant_local.install import ARGUMENTS, Installation
-from .._typing import Any, Dict  # noqa: F401
 
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(options, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Bring the Cloudant Local installation into the requested state."""
     host = Host(options["state_dir"], options["timeout"])
     return Installation(options, host).ensure(check_mode)

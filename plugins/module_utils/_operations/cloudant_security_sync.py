@@ -15,6 +15,7 @@ __metaclass__ = type
 
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._couchdb.api.client import CLUSTER_ARGUMENTS, connect, member_targets
 from .._couchdb.node.node import own_name
 from .._couchdb.node.rebuilt_member import RebuiltMember
@@ -22,7 +23,6 @@ from .._couchdb.node.security_sync import SecuritySync
 from .._couchdb.node.stalled_logins import PatientClient
 from .._errors import FleetError, name_list
 from .._host.job import monotonic
-from .._typing import Any, Dict, List  # noqa: F401
 
 REBUILT = {"stall_timeout": {"type": "int", "default": 3600}}  # seconds without progress in the purges
 ARGUMENTS = {
@@ -34,9 +34,9 @@ SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, **ARGUMENTS)}
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Synchronize the security objects among the members. Fails first if the nodes option omits a member."""
-    clients = []  # type: List[Any]
+    clients = []  # type: list[t.Any]
     targets = member_targets(params)
     for target in targets:
         clients.append(PatientClient(connect(target), monotonic, time.sleep))

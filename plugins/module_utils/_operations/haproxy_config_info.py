@@ -12,9 +12,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._haproxy.observer import unloaded_edits
 from .._haproxy.validation import service_start, validate
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "service": {"type": "str", "default": "haproxy"},
@@ -22,11 +22,11 @@ ARGUMENTS = {
     "config": {"type": "path", "default": "/etc/haproxy/haproxy.cfg"},  # used if the service names none
     "pid": {"type": "int"},
 }
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return whether HAProxy accepts the configuration, and its error if it does not."""
     start = service_start(params["service"], params["program"], params["pid"])
     error = validate(params["program"], start, params["config"])

@@ -13,9 +13,9 @@ __metaclass__ = type
 
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._http import session
-from .._typing import Any, Dict  # noqa: F401
 
 NO_RESPONSE = -1  # the status of a request that got no response
 SPEC = {
@@ -29,7 +29,7 @@ SPEC = {
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Send one GET request without reading the body. Any status but 2xx is a failure."""
     url_without_login = re.sub(r"//[^/]*@", "//", params["url"])
     try:

@@ -16,6 +16,7 @@ import errno
 import os
 import time
 
+from .. import _annotations as t
 from .._errors import FleetError
 from .._host.job import detach, wait_until
 from .._host.store import read_json, write_json
@@ -24,9 +25,8 @@ from .._http.ready import (
     ProbeResult,  # noqa: F401
     describe,
 )
-from .._typing import Any, Callable, Dict  # noqa: F401
 
-Record = Dict[str, Any]
+Record = t.Dict[str, t.Any]
 
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["started", "stopped"], "required": True},
@@ -38,7 +38,7 @@ ARGUMENTS = {
     "limit": {"type": "float", "default": 7200.0},  # the longest duration of the watch
     "driver": {"type": "int"},  # the watch ends with this process, which is ansible-playbook
 }
-SPEC = {"argument_spec": ARGUMENTS, "required_if": [("state", "started", ["url"])]}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS, "required_if": [("state", "started", ["url"])]}  # type: dict[str, t.Any]
 SUPPORTS_CHECK_MODE = False
 END_SLACK = 5.0  # seconds that a watch gets to finish, on top of the timeout of its last request
 
@@ -97,7 +97,7 @@ class WatchFiles(object):
 
 
 def watch(record, probe, limit, files, is_over, now, sleep, interval):
-    # type: (Record, Probe, float, WatchFiles, Callable[[], bool], Callable[[], float], Callable[[float], Any], float) -> None
+    # type: (Record, Probe, float, WatchFiles, t.Callable[[], bool], t.Callable[[], float], t.Callable[[float], t.Any], float) -> None
     """Probe once per interval until is_over(). limit: timeout of one request in seconds."""
     while not is_over():
         begun = now()
@@ -133,7 +133,7 @@ def _record_response(record, passes, response, begun, ended):
 
 
 def stopped(files, timeout, sleep):
-    # type: (WatchFiles, float, Callable[[float], Any]) -> Record
+    # type: (WatchFiles, float, t.Callable[[float], t.Any]) -> Record
     """Stop the watch and return its record. finished is false if its process was killed."""
     record = files.read()
     if not record:
@@ -160,7 +160,7 @@ def is_alive(pid):
 
 
 def start(parameters, files):
-    # type: (Dict[str, Any], WatchFiles) -> Dict[str, Any]
+    # type: (dict[str, t.Any], WatchFiles) -> dict[str, t.Any]
     """Start a detached process that probes until it is stopped, its time limit passes, or the driver process ends."""
     probe = Probe(parameters["url"], ca_path=parameters["ca_path"])
     deadline = time.time() + parameters["limit"]
@@ -182,13 +182,13 @@ def start(parameters, files):
 
 
 def stop(parameters, files):
-    # type: (Dict[str, Any], WatchFiles) -> Dict[str, Any]
+    # type: (dict[str, t.Any], WatchFiles) -> dict[str, t.Any]
     record = stopped(files, parameters["timeout"] + END_SLACK, time.sleep)
     return dict(record, changed=True)
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     files = WatchFiles(params["path"])
     if params["state"] == "started":
         return start(params, files)

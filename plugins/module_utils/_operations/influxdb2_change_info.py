@@ -12,8 +12,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._influxdb.conversion import inspection, read_back
-from .._typing import Any, Dict  # noqa: F401
 
 REQUIRED_PATH = {"type": "path", "required": True}
 REQUIRED_TEXT = {"type": "str", "required": True}
@@ -43,11 +43,11 @@ ARGUMENTS = dict(
     read_back={"type": "dict", "options": CONNECTION},
     source={"type": "dict", "options": SOURCE},
 )
-SPEC = {"argument_spec": ARGUMENTS, "required_one_of": [("source", "backup_dir")]}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS, "required_one_of": [("source", "backup_dir")]}  # type: dict[str, t.Any]
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Inspect the source of a conversion, read a conversion back, or else report what a rollback would lose."""
     if params["source"]:
         return dict(inspection.before_conversion(params), changed=False)

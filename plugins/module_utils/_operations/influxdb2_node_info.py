@@ -15,6 +15,7 @@ __metaclass__ = type
 import os
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .. import _node_info
 from .._host.command import run_command
 from .._host.run_state import wait_for_swap
@@ -22,7 +23,6 @@ from .._influxdb.conversion import inspection
 from .._packages import installed
 from .._product_names import INFLUXDB
 from .._runtime.current import runtime
-from .._typing import Any, Dict  # noqa: F401
 
 PACKAGE = "influxdb2"
 ARGUMENTS = {
@@ -34,7 +34,7 @@ ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "wait": {"type": "int", "default": 0},  # seconds to wait for a running swap
 }
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def _is_v2_installed():
@@ -47,7 +47,7 @@ def _is_v2_installed():
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return the node's facts and recorded changes, and the server's facts if InfluxDB 2 is installed."""
     # Wait first, because a running swap may replace the package.
     wait_for_swap(params["state_dir"], params["wait"], time.sleep)
@@ -61,7 +61,7 @@ def execute(params, _check_mode):
         files=[],
         package=PACKAGE if is_v2 else params["previous_package"],
         program=os.path.basename(params["program"]),
-    )  # type: Dict[str, Any]
+    )  # type: dict[str, t.Any]
     node = _node_info.inspect_node(node_options, os.geteuid())["node"]
     result = {
         "changed": False,

@@ -10,9 +10,9 @@ __metaclass__ = type
 
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._influxdb.storage.backup import KINDS, backup
 from .._runtime.current import runtime
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "kind": {"type": "str", "choices": list(KINDS), "required": True},
@@ -27,10 +27,10 @@ ARGUMENTS = {
     "verify_only": {"type": "bool", "default": False},
 }
 REQUIRED = [("kind", kind, ["dest"]) for kind in KINDS if kind != "none"]
-SPEC = {"argument_spec": ARGUMENTS, "required_if": REQUIRED}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS, "required_if": REQUIRED}  # type: dict[str, t.Any]
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     run_tool = runtime().tool(params["dest"])
     return backup(params, run_tool, time.time, check_mode)

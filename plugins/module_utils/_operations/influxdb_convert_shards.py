@@ -18,12 +18,12 @@ __metaclass__ = type
 import os
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._host.command import run_command
 from .._host.paths import os_path, path_text
 from .._influxdb.formats.shards import DIRECTORY_OPTIONS
 from .._influxdb.metastore.process import refuse_running
 from .._influxdb.storage.shard_conversion import Conversion, rehearse
-from .._typing import Any, Dict, List  # noqa: F401
 
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,
@@ -31,11 +31,11 @@ ARGUMENTS = dict(
     program={"type": "path", "default": "/usr/bin/influx_tsm"},  # of 0.10, or of 0.12 to 1.8.6; that of 0.11 fails
     scratch={"type": "path", "default": "/var/lib/dbfleet/rehearsal"},
 )
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Rehearse, run or undo the conversion to tsm1. Only a rehearsal is allowed while the server runs."""
     conversion = Conversion(params, run_command)
     result = {
@@ -46,7 +46,7 @@ def execute(params, check_mode):
         "filtered": 0,
         "bytes": 0,
         "notes": [],
-    }  # type: Dict[str, Any]
+    }  # type: dict[str, t.Any]
     if params["state"] == "rehearsed":
         if not check_mode:
             result.update(rehearse(params, run_command, time.sleep))
@@ -62,7 +62,7 @@ def execute(params, check_mode):
 
 
 def _convert(conversion, check_mode):
-    # type: (Conversion, bool) -> Dict[str, Any]
+    # type: (Conversion, bool) -> dict[str, t.Any]
     """Convert the shards that are not tsm1 yet. Check mode only lists them."""
     conversion.refuse()
     if check_mode:
@@ -73,10 +73,10 @@ def _convert(conversion, check_mode):
 
 
 def _restore(conversion, check_mode):
-    # type: (Conversion, bool) -> Dict[str, Any]
+    # type: (Conversion, bool) -> dict[str, t.Any]
     """Restore the original files of the shards that are unchanged since their conversion."""
     restorable = [path_text(shard_path) for shard_path in conversion.undoable()]
-    notes = []  # type: List[str]
+    notes = []  # type: list[str]
     if not check_mode:
         changed_shards = conversion.undo()
         notes += conversion.notes

@@ -8,10 +8,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._influxdb.verify import job
 from .._influxdb.verify.check import Check
 from .._influxdb.verify.file_check import FileCheck
-from .._typing import Any, Dict, Optional  # noqa: F401
 
 ARGUMENTS = dict(
     job.ARGUMENTS,
@@ -21,11 +21,11 @@ ARGUMENTS = dict(
     files_only={"type": "bool", "default": False},
     survey={"type": "dict"},
 )
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def _survey(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return how clients use the server."""
     # Imported here, so that only the first call of a check compiles this code, and only for its own version.
     from .._service.baseline import survey
@@ -40,18 +40,18 @@ def _survey(params, check_mode):
 
 
 def _is_first_call(resume):
-    # type: (Optional[str]) -> bool
+    # type: (t.Optional[str]) -> bool
     """Return whether this call starts a check, or takes up the checkpoint of an earlier run."""
     return not resume or resume.startswith(job.EARLIER_RUN)
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Run or continue the check. The first call of a run also returns the survey, if one is requested."""
     job.lower_io_priority()
     if params["files_only"]:
         return FileCheck(params).run()
-    result = {}  # type: Dict[str, Any]
+    result = {}  # type: dict[str, t.Any]
     # The survey comes first, so that the request log is read before the check's own queries fill it.
     if params["survey"] and _is_first_call(params["resume"]):
         result = _survey(dict(params, **params["survey"]), check_mode)

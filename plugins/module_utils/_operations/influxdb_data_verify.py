@@ -8,14 +8,14 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._influxdb.verify import job
 from .._influxdb.verify.verify import Verification
-from .._typing import Any, Dict  # noqa: F401
 
-SPEC = {"argument_spec": job.ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": job.ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     job.lower_io_priority()
     return Verification(params).run()

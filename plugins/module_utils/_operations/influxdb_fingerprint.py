@@ -15,9 +15,9 @@ __metaclass__ = type
 
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._influxdb.api.client import ARGUMENTS, connect
 from .._influxdb.fingerprint.fingerprint import LEVELS, fingerprint
-from .._typing import Any, Dict  # noqa: F401
 
 OPTIONS = {
     "level": {"type": "str", "choices": list(LEVELS), "default": "points"},
@@ -34,5 +34,5 @@ SPEC = {"argument_spec": dict(ARGUMENTS, **OPTIONS)}
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return fingerprint(params, connect(params), time.time)

@@ -20,9 +20,9 @@ __metaclass__ = type
 import os
 import signal
 
+from .. import _annotations as t  # noqa: F401
 from .._influxdb.join.conversion import converge
 from .._influxdb.join.directories import PARTS
-from .._typing import Any, Dict  # noqa: F401
 
 REQUIRED_PATH = {"type": "path", "required": True}
 REQUIRED_TEXT = {"type": "str", "required": True}
@@ -69,11 +69,11 @@ SPEC = {
     "argument_spec": OPTIONS,
     "required_if": [("state", "prepared", ["rollback"])],
     "required_together": [("username", "password")],
-}  # type: Dict[str, Any]
+}  # type: dict[str, t.Any]
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     signal.signal(signal.SIGHUP, signal.SIG_IGN)  # a lost connection must not interrupt the package manager
     os.umask(0o022)
     return converge(params, check_mode)

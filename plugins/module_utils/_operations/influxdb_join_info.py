@@ -8,9 +8,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._influxdb.join.directories import PARTS
 from .._influxdb.join.inspection import inspect
-from .._typing import Any, Dict  # noqa: F401
 
 CHECK = dict(
     {part: {"type": "path", "required": True} for part in PARTS},
@@ -22,9 +22,9 @@ CHECK = dict(
     addresses={"type": "list", "elements": "str", "default": []},  # must belong to this host
 )
 OPTIONS = {"state_dir": {"type": "path", "default": "/var/lib/dbfleet"}, "check": {"type": "dict", "options": CHECK}}
-SPEC = {"argument_spec": OPTIONS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": OPTIONS}  # type: dict[str, t.Any]
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return inspect(params)

@@ -17,10 +17,10 @@ __metaclass__ = type
 
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._influxdb.legacy.client import ARGUMENTS
 from .._influxdb.legacy.connection import connect
 from .._influxdb.legacy.fingerprint import LEVELS, fingerprint
-from .._typing import Any, Dict  # noqa: F401
 
 OPTIONS = dict(
     ARGUMENTS,
@@ -33,9 +33,9 @@ OPTIONS = dict(
     baseline={"type": "dict"},
     max_differences={"type": "int", "default": 20},
 )
-SPEC = {"argument_spec": OPTIONS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": OPTIONS}  # type: dict[str, t.Any]
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return fingerprint(params, connect(params), time.time)

@@ -13,16 +13,16 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._influxdb.legacy.migrated_shards import MigratedShards
 from .._influxdb.legacy.storage import STORAGE_ARGUMENTS, Storage
-from .._typing import Any, Dict  # noqa: F401
 
 OPTIONS = dict(STORAGE_ARGUMENTS, state={"type": "str", "choices": ["absent", "present"], "default": "present"})
-SPEC = {"argument_spec": OPTIONS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": OPTIONS}  # type: dict[str, t.Any]
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Remove the old shards that were migrated, or only report them."""
     shards = MigratedShards(params["data_dir"], params["log_file"])
     if params["state"] == "absent":

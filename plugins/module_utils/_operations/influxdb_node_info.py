@@ -10,12 +10,12 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .. import _node_info as node
 from .._errors import FleetError
 from .._influxdb.formats.shards import DIRECTORY_OPTIONS, survey
 from .._influxdb.server.reverted import reverted_settings
 from .._product_names import INFLUXDB
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,
@@ -26,11 +26,11 @@ ARGUMENTS = dict(
     state_dir={"type": "path", "default": "/var/lib/dbfleet"},
     wait={"type": "int", "default": 0},  # seconds to wait for a running swap
 )
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def inspect_node(options, uid):
-    # type: (Dict[str, Any], int) -> Dict[str, Any]
+    # type: (dict[str, t.Any], int) -> dict[str, t.Any]
     """Return the node's facts, the requested files, and a scan of InfluxDB's directories."""
     facts = node.inspect_node(dict(options, product=INFLUXDB, environment_prefix="INFLUXDB_", others=[]), uid)
     facts["node"]["reverted"] = reverted_settings(options["state_dir"])
@@ -43,9 +43,9 @@ def inspect_node(options, uid):
 
 
 def scan_directories(options, service):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
     """Return the result of influxdb_shard_info, or {} if it fails."""
-    directories = {name: options[name] for name in list(DIRECTORY_OPTIONS) + ["state_dir"]}  # type: Dict[str, Any]
+    directories = {name: options[name] for name in list(DIRECTORY_OPTIONS) + ["state_dir"]}  # type: dict[str, t.Any]
     try:
         return survey(dict(directories, user=service["user"], group=None, process=service["pid"]))
     except FleetError:
@@ -53,5 +53,5 @@ def scan_directories(options, service):
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return inspect_node(params, os.geteuid())

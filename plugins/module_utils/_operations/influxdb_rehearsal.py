@@ -8,13 +8,13 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._influxdb.server.rehearsal import SERVER_ARGUMENTS, rehearse, service_environment
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = dict(SERVER_ARGUMENTS, staged_config={"type": "path"}, timeout={"type": "int", "default": 60})
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return rehearse(params, service_environment(params))

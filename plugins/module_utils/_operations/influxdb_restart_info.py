@@ -11,10 +11,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._evidence import sentences_of, subjects_of
 from .._http.connection import LOGIN
 from .._influxdb.observe import pending
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "product": {"type": "str", "choices": ["influxdb", "influxdb_data", "influxdb_meta"], "default": "influxdb"},
@@ -26,11 +26,11 @@ ARGUMENTS = {
     "username": LOGIN["username"],
     "password": LOGIN["password"],
     "timeout": {"type": "int", "default": 30},
-}  # type: Dict[str, Dict[str, Any]]
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+}  # type: dict[str, dict[str, t.Any]]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     changes = pending.of_v1(params)
     return {"changed": False, "differs": sentences_of(changes), "subjects": subjects_of(changes)}

@@ -13,6 +13,7 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host.paths import os_path
 from .._influxdb.formats import meta_file
@@ -21,17 +22,16 @@ from .._influxdb.snapshot import placement, snapshot
 from .._influxdb.snapshot.options import FILE_OPTIONS
 from .._influxdb.snapshot.restore import Restore
 from .._influxdb.verify import job
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS, backup_dir={"type": "path", "required": True}, check_restore={"type": "bool", "default": False}
 )
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 ARGUMENTS.update(FILE_OPTIONS)
 
 
 def read_users(meta_dirs):
-    # type: (Dict[str, str]) -> Dict[str, Any]
+    # type: (dict[str, str]) -> dict[str, t.Any]
     """Return the users, database names and password digests of each metadata directory that can be read."""
     users_by_side = {}
     for side, directory in meta_dirs.items():
@@ -60,7 +60,7 @@ def _restore_problem(restore):
 
 
 def describe(params):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the state of the existing snapshot and of its restore, and the plan for the next snapshot."""
     dirs = snapshot.directories(params)
     backup_dir = os_path(params["backup_dir"])
@@ -70,7 +70,7 @@ def describe(params):
     taken = restore.source.taken() if restore.source else ""
     is_in_use = any(os.path.exists(os.path.join(backup_dir, name)) for name in (snapshot.CHECKED, "snapshots"))
 
-    users = {}  # type: Dict[str, Any]
+    users = {}  # type: dict[str, t.Any]
     if is_due and "meta" in dirs:
         users = read_users({"snapshot": restore.source.dirs["meta"], "current": dirs["meta"]})
     return {
@@ -85,6 +85,6 @@ def describe(params):
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     job.lower_io_priority()
     return describe(params)

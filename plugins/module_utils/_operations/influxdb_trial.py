@@ -8,12 +8,12 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._influxdb.trial.control import ARGUMENTS, trial
-from .._typing import Any, Dict  # noqa: F401
 
-SPEC = {"argument_spec": ARGUMENTS, "required_if": [("state", "completed", ["run_id"])]}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS, "required_if": [("state", "completed", ["run_id"])]}  # type: dict[str, t.Any]
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return trial(params, check_mode)

@@ -15,6 +15,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._backup import listing, location, overview, writing
 from .._backup.contents import Contents, Size, measure
 from .._backup.job import Job, bounded, patience_for
@@ -25,7 +26,6 @@ from .._host.paths import os_path
 from .._influxdb.backup import copying, named_files
 from .._restore.losses import FIND_LOSSES
 from .._runtime.current import runtime
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["copied", "finished", "absent", "inspected", "listed"], "required": True},
@@ -46,20 +46,20 @@ ARGUMENTS = {
     "bandwidth": {"type": "float", "default": 0},  # MB per second; 0 is no limit
     "reconnect_timeout": {"type": "float", "default": 300},
     "run": {"type": "str", "default": ""},  # shared by the calls that follow the same work
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 REQUIRED_IF = [
     ("state", "copied", ["directory", "host", "name", "product", "version", "data"]),
     ("state", "inspected", ["directory", "host"]),
     ("state", "listed", ["directory", "host"]),
     ("state", "finished", ["directory", "host", "name"]),
 ]
-SPEC = {"argument_spec": ARGUMENTS, "required_if": REQUIRED_IF}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS, "required_if": REQUIRED_IF}  # type: dict[str, t.Any]
 COPY_DATA = {
     "influxdb": copying.copy_data,
     "influxdb2": copying.copy_data,
     "influxdb_enterprise": lambda data, writer, state_dir: None,  # influxdb_cluster_backup adds it
     "couchdb": live_copy.copy_data,
-}  # type: Dict[str, Any]
+}  # type: dict[str, t.Any]
 """Each product's function that copies its live data."""
 READ_SETTINGS = {
     "influxdb": named_files.of_version_1,
@@ -72,14 +72,14 @@ POLL_SECONDS = 8
 
 
 def _follow(options, work):
-    # type: (Dict[str, Any], Any) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Any) -> dict[str, t.Any]
     patience = patience_for(options["reconnect_timeout"])
     job = Job(options["state_dir"], location.JOB, options["bandwidth"], patience)
     return job.follow("{state} {name} {run}".format(**options), work, POLL_SECONDS)
 
 
 def _check(options, image_bytes):
-    # type: (Dict[str, Any], int) -> Dict[str, Any]
+    # type: (dict[str, t.Any], int) -> dict[str, t.Any]
     backup = writing.Backup(options)
     contents = Contents(options)
     measured = measure(contents.tops() + contents.package, Meter())
@@ -88,7 +88,7 @@ def _check(options, image_bytes):
 
 
 def _copy(options, meter):
-    # type: (Dict[str, Any], Meter) -> Dict[str, Any]
+    # type: (dict[str, t.Any], Meter) -> dict[str, t.Any]
     product = options["product"]
     if options["installation"] or "etc_dir" in options["server"]:
         options = with_named_files(options, READ_SETTINGS[product])
@@ -96,14 +96,14 @@ def _copy(options, meter):
 
 
 def _copy_container(container, options, check_mode):
-    # type: (Any, Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (t.Any, dict[str, t.Any], bool) -> dict[str, t.Any]
     from .._container import backup  # other nodes do not compile it
 
     if check_mode:
         return _check(backup.adapted(container, options), container.described().image["Size"])
 
     def copy(meter):
-        # type: (Meter) -> Dict[str, Any]
+        # type: (Meter) -> dict[str, t.Any]
         package = backup.package(container, options["package"][0])
         return _copy(dict(backup.adapted(container, options), package=package), meter)
 
@@ -111,7 +111,7 @@ def _copy_container(container, options, check_mode):
 
 
 def _list_all(options):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     directory = options["directory"]
     host = options["host"]
     source = options["source"] or host
@@ -121,7 +121,7 @@ def _list_all(options):
 
 
 def execute(options, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Bring the backup into the requested state, or return the progress toward it."""
     if options["state"] == "inspected":
         directory = options["directory"]

@@ -12,13 +12,13 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._cleanup import former_formats, removal
 from .._couchdb.config import live_formats
 from .._errors import FleetError, problem_of
 from .._host.binding import Binding
 from .._host.paths import os_path
 from .._product_names import ALL, COUCHDB
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
@@ -30,11 +30,11 @@ ARGUMENTS = {
     "password": {"type": "str", "no_log": True},
     "accept": {"type": "list", "elements": "str", "default": []},
 }
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Clean the node, and end the former formats in its CouchDB, also if an earlier cleanup has emptied their file."""
     result = removal.clean(params, check_mode)
     if check_mode or "couchdb" not in result:
@@ -50,7 +50,7 @@ def execute(params, check_mode):
 
 
 def _connect(state_dir, formats_file, params):
-    # type: (str, str, Dict[str, Any]) -> Any
+    # type: (str, str, dict[str, t.Any]) -> t.Any
     if Binding(state_dir, COUCHDB).read():
         raise FleetError("it runs in a container")
     if not params["username"] or not params["password"]:

@@ -13,9 +13,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._container.inspection import inspect
 from .._container.products import PRODUCTS
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "name": {"type": "str"},  # by default the one that state_dir belongs to, or else the only one with a server
@@ -28,9 +28,9 @@ ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "wait": {"type": "int", "default": 0},  # seconds to wait for a running swap
 }
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return inspect(params, check_mode)

@@ -10,19 +10,19 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host import copies
-from .._typing import Any, Dict, List, Optional  # noqa: F401
 
 ARGUMENTS = {
     "paths": {"type": "list", "elements": "path", "required": True},
     "dest": {"type": "path", "required": True},
 }
 # Only steps may begin a new attempt. That removes the parent of dest, which for them is the backup of an earlier one.
-SPEC = {"argument_spec": dict(ARGUMENTS, attempt={"type": "str"})}  # type: Dict[str, Any]
+SPEC = {"argument_spec": dict(ARGUMENTS, attempt={"type": "str"})}  # type: dict[str, t.Any]
 
 
 def keep(paths, dest, attempt, check_mode):
-    # type: (List[str], str, Optional[str], bool) -> Dict[str, Any]
+    # type: (list[str], str, t.Optional[str], bool) -> dict[str, t.Any]
     """Copy the files to dest, or verify the copies that are already there. A new attempt always copies afresh."""
     if attempt and not check_mode:
         copies.retire_attempt(os.path.dirname(dest), attempt)
@@ -39,5 +39,5 @@ def keep(paths, dest, attempt, check_mode):
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return keep(params["paths"], params["dest"], params.get("attempt"), check_mode)

@@ -14,8 +14,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._owners import handback
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["recorded", "returned"], "required": True},
@@ -27,9 +27,9 @@ ARGUMENTS = {
     "hold": {"type": "bool", "default": False},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
 }
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return handback.execute(params, check_mode)

@@ -11,11 +11,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .. import _product_names
 from .._http.ready import Probe
 from .._service.baseline import check_clients
 from .._swap import health
-from .._typing import Any, Dict  # noqa: F401
 from .products.selection import observer_of
 
 CLIENTS = {
@@ -33,12 +33,12 @@ ARGUMENTS = {
     "period": {"type": "float"},  # crashes that are older than so many seconds are accepted
     "since_restart": {"type": "bool", "default": False},  # and not since the last change of the version
     "clients": {"type": "dict", "options": CLIENTS},
-}  # type: Dict[str, Dict[str, Any]]
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+}  # type: dict[str, dict[str, t.Any]]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     probe = Probe(**params["ready"]) if params["ready"] else None
     phases = ("restart",) if params.get("since_restart") else health.CHANGES
     product = params["product"] or ""

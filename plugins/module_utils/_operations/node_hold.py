@@ -18,29 +18,29 @@ __metaclass__ = type
 
 import functools
 
+from .. import _annotations as t  # noqa: F401
 from .._host.job import finish, launch
 from .._host.service import manager
 from .._packages import lock
 from .._runtime.current import runtime
 from .._swap.lease import Lease
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["idle", "stopped", "released", "down"], "required": True},
     "service": {"type": "str"},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "binary": {"type": "path"},  # set for an archive install, which has no package manager
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 SPEC = {
     "argument_spec": ARGUMENTS,
     "required_if": [("state", "stopped", ["service"]), ("state", "down", ["service"])],
-}  # type: Dict[str, Any]
+}  # type: dict[str, t.Any]
 
 
 def _stop(service, log):
     # type: (str, str) -> None
     """Stop a service or, if the server runs in a container, that container and its unit."""
-    container = runtime()  # type: Any
+    container = runtime()  # type: t.Any
     if container.selection:
         service = container.selection["unit"]
     if service:
@@ -55,7 +55,7 @@ def _stop(service, log):
 
 
 def execute(options, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Wait for the package manager, stop the service under a lease, or end that lease."""
     lease = Lease(options["state_dir"])
     state = options["state"]
@@ -71,7 +71,7 @@ def execute(options, check_mode):
         return {"changed": changed}
 
     def service_manager():
-        # type: () -> Any
+        # type: () -> t.Any
         return manager(options["service"], functools.partial(launch, log=lease.log), finish)
 
     package_lock = lock.PackageLock() if options["binary"] else lock.of_host()

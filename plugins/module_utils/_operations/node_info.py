@@ -13,16 +13,16 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .. import _node_info as node
 from .. import _product_names
-from .._typing import Any, Dict  # noqa: F401
 
 PRODUCT = {
     "package": {"type": "str", "required": True},
     "program": {"type": "str", "required": True},  # the base name of the server's binary or script
     "service": {"type": "str", "required": True},
     "product": {"type": "str", "choices": _product_names.ALL},  # leave out the records of the host's other products
-}  # type: Dict[str, Any]
+}  # type: dict[str, t.Any]
 ARGUMENTS = dict(
     PRODUCT,
     environment_prefix={"type": "str", "default": ""},  # return the service's variables with it; empty returns none
@@ -32,10 +32,10 @@ ARGUMENTS = dict(
     survey={"type": "bool", "default": True},  # look for containers, and for what else manages each product
     wait={"type": "int", "default": 0},  # seconds to wait for a running swap
 )
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     facts = node.inspect_node(params, os.geteuid())
     return dict(facts, changed=False)

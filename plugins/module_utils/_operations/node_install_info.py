@@ -11,9 +11,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._host.command import run_command
 from .._packages import installable
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "name": {"type": "str", "required": True},
@@ -29,10 +29,10 @@ ARGUMENTS = {
     "keep_unit": {"type": "bool", "default": False},
     "binary": {"type": "path"},  # the server's binary, for an archive install
 }
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     description = installable.describe(params, params["replaced"], run_command)
     return dict(description, changed=False)

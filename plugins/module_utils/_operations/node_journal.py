@@ -20,15 +20,15 @@ __metaclass__ = type
 import os
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._host import journal, lock
 from .._packages.lock import of_host
-from .._typing import Any, Dict  # noqa: F401
 
-SPEC = {"argument_spec": journal.ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": journal.ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def write(options, now, check_mode):
-    # type: (Dict[str, Any], float, bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], float, bool) -> dict[str, t.Any]
     """Append a phase's entry to the journal, after the entry that closes the former phase if there is one."""
     if check_mode or not options["write"]:
         return {"changed": options["write"]}
@@ -56,7 +56,7 @@ def write(options, now, check_mode):
     for entry in entries:
         journal.append(os.path.join(state_dir, journal.NAME), entry)
 
-    result = {}  # type: Dict[str, Any]
+    result = {}  # type: dict[str, t.Any]
     if is_phase_start:
         holder = of_host().holder()
         if holder:
@@ -65,7 +65,7 @@ def write(options, now, check_mode):
 
 
 def _is_last(state_dir, entry):
-    # type: (str, Dict[str, Any]) -> bool
+    # type: (str, dict[str, t.Any]) -> bool
     """Return whether the journal ends with the same event."""
     entries = journal.read_journal(os.path.join(state_dir, journal.NAME))
     if not entries:
@@ -74,5 +74,5 @@ def _is_last(state_dir, entry):
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return write(params, time.time(), check_mode)

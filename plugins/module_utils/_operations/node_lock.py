@@ -18,16 +18,16 @@ __metaclass__ = type
 
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import lock as locks
 from .._host import outstanding
-from .._typing import Any, Dict  # noqa: F401
 
-SPEC = {"argument_spec": locks.ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": locks.ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def lock(options, now, check_mode):
-    # type: (Dict[str, Any], float, bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], float, bool) -> dict[str, t.Any]
     """Acquire or release the node's lock for this run."""
     state_dir = options["state_dir"]
     claim = {key: options[key] for key in ("run_id", "target", "path", "controller", "user")}
@@ -48,5 +48,5 @@ def lock(options, now, check_mode):
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return lock(params, time.time(), check_mode)

@@ -18,9 +18,9 @@ import os
 from ansible.module_utils.common.text.converters import to_bytes
 from ansible.module_utils.common.validation import check_type_path
 
+from .. import _annotations as t  # noqa: F401
 from .._host.lock import private_dir
 from .._host.store import replace
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "path": {"type": "path", "required": True},
@@ -28,7 +28,7 @@ ARGUMENTS = {
     "encoding": {"type": "str", "choices": ["text", "base64"], "default": "text"},
     "preceded_by": {"type": "dict", "default": {}, "no_log": True},  # texts by path, on disk before path is written
 }
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def _has_content(path, content):
@@ -40,7 +40,7 @@ def _has_content(path, content):
 
 
 def note(path, content, check_mode):
-    # type: (str, Any, bool) -> Dict[str, Any]
+    # type: (str, t.Any, bool) -> dict[str, t.Any]
     """Write the content durably, unless the file already has it."""
     wanted = to_bytes(content)
     changed = not _has_content(path, wanted)
@@ -51,7 +51,7 @@ def note(path, content, check_mode):
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     results = []
     for path, content in sorted(params["preceded_by"].items()):
         results.append(note(check_type_path(path), content, check_mode))

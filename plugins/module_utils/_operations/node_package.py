@@ -16,9 +16,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._packages import service_files, staging
 from .._runtime.current import runtime
-from .._typing import Any, Dict  # noqa: F401
 
 SOURCES = ["file", "cache", "repository", "installed"]
 ORIGINAL_OR_REBUILT = ["cache", "repository", "installed"]
@@ -39,11 +39,11 @@ ARGUMENTS = {
     "binary": {"type": "path"},  # the server's binary, for an archive install
     "image": {"type": "str"},  # to pull for a container; without it, the running image is saved for a rollback
 }
-SPEC = {"argument_spec": ARGUMENTS, "required_by": {"src": ["sha256"], "path": ["sha256"]}}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS, "required_by": {"src": ["sha256"], "path": ["sha256"]}}  # type: dict[str, t.Any]
 
 
 def execute(options, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Stage the package from the first source that has it, and unpack it on request. A container gets an image."""
     if runtime().selection:
         from .._container import images  # other nodes do not compile it

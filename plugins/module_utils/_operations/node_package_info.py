@@ -12,9 +12,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import problem_of
 from .._packages import repository, staging
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "name": {"type": "str", "required": True},
@@ -22,11 +22,11 @@ ARGUMENTS = {
     "arch": {"type": "str"},
     "only_newer": {"type": "bool", "default": False},
 }
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def describe(options):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Describe the repository's candidate. With only_newer, return just the name unless it is a newer revision."""
     packages, wanted = staging.wanted_here(options["name"], options["version"], options["arch"])
     undescribed = {"changed": False, "source": "repository", "name": wanted.name}
@@ -39,5 +39,5 @@ def describe(options):
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return describe(params)

@@ -10,19 +10,19 @@ __metaclass__ = type
 
 import copy
 
+from .. import _annotations as t  # noqa: F401
 from .._host import change_record
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "open": {"type": "dict", "default": {}},  # by role: what returns the node to service; empty removes the entry
     "adopted": {"type": "dict", "default": {}},  # by change: a version to keep that the change did not install
 }
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Set or clear the open change of each given role, and store the adopted version of each given change."""
     record = change_record.read(params["state_dir"])
     before = copy.deepcopy(record)

@@ -29,12 +29,12 @@ __metaclass__ = type
 
 import uuid
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.records import Manifest  # noqa: F401
 from .._product_names import COUCHDB, INFLUXDB
 from .._restore.call import Call
 from .._restore.container import ContainerHost
 from .._restore.host import host_for
-from .._typing import Any, Dict  # noqa: F401
 
 STATES = [
     "inspected",
@@ -79,18 +79,18 @@ ARGUMENTS = {
     "stall_timeout": {"type": "int", "default": 1800},
     "reconnect_timeout": {"type": "int", "default": 300},
 }
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def _host_of(manifest, state_dir):
-    # type: (Manifest, str) -> Any
+    # type: (Manifest, str) -> t.Any
     if manifest["server"].get("container"):
         return ContainerHost(manifest, state_dir)
     return host_for(manifest, state_dir)
 
 
 def execute(options, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Inspect the node, or start or follow the work. The controller handles the timeouts."""
     call = Call(dict(options, run=options["run"] or uuid.uuid4().hex), _host_of)
     if options["state"] in ("predicted", "reviewed"):

@@ -18,9 +18,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._http.connection import LOGIN
 from .._service.baseline import STATES
-from .._typing import Any, Dict  # noqa: F401
 from .products.selection import observer_of
 
 PRODUCTS = [
@@ -77,7 +77,7 @@ ARGUMENTS = {
         },
     },
     "accept": {"type": "raw", "default": []},
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 REQUIRED = [
     ("state", "predicted", ["target"]),
     ("state", "recorded", ["backup_dir"]),
@@ -91,11 +91,11 @@ REQUIRED = [
     ("product", "influxdb_data", ["url", "config"]),
     ("product", "influxdb_meta", ["url", "config"]),
 ]
-SPEC = {"argument_spec": ARGUMENTS, "required_if": REQUIRED}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS, "required_if": REQUIRED}  # type: dict[str, t.Any]
 
 
 def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     observer_class = observer_of(params["product"])
     if params["state"] in ("pending", "tested"):
         from .._service import next_start  # other runs do not compile it

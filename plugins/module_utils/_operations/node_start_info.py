@@ -10,10 +10,10 @@ __metaclass__ = type
 
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._evidence import sentences_of, subjects_of
 from .._host.start_needs import unmet
 from .._http.ready import Probe, describe
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "service": {"type": "str", "required": True},
@@ -26,10 +26,10 @@ ARGUMENTS = {
     "key": {"type": "path", "no_log": False},  # a path; not needed if certificate contains the key
     "hosts": {"type": "list", "elements": "str", "default": []},  # the addresses and names that the server listens on
     "ready": {"type": "dict"},  # a probe as for node_swap, to try on the running server
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 PAUSES = (0.0, 1.0, 3.0)
 """Seconds before each attempt. One reset connection or failed backend must not refuse a node."""
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def _failure_of(probe):
@@ -43,7 +43,7 @@ def _failure_of(probe):
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     not_ready = ""
     if params["ready"]:
         not_ready = _failure_of(Probe(**params["ready"]))

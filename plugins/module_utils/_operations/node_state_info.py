@@ -12,18 +12,18 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .. import _product_names
 from .._cleanup.summary import summarize
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "product": {"type": "str", "choices": _product_names.ALL},
     "accept": {"type": "list", "elements": "str", "default": []},
 }
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     return summarize(params["state_dir"], params["accept"], params["product"] or "")

@@ -35,6 +35,7 @@ import os
 import time
 import uuid
 
+from .. import _annotations as t  # noqa: F401
 from .._host.job import detach
 from .._influxdb.conversion.options import OPTIONS as CONVERSION
 from .._influxdb.snapshot.options import FILE_OPTIONS
@@ -46,7 +47,6 @@ from .._swap.hooks import Hooks
 from .._swap.journal import RestartStore, Store
 from .._swap.node import node_from, request_from
 from .._swap.run import Call
-from .._typing import Any, Dict, List, Tuple  # noqa: F401
 from .products.selection import part
 
 PACKAGE = {
@@ -69,7 +69,7 @@ LEFT_BY_NEW = {  # files that the old version would misread, and that a rollback
 }
 DATA_DIRECTORIES = {
     name: {"type": "path", "required": True} for name in ("data_dir", "wal_dir")
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 STORAGE = dict(
     DATA_DIRECTORIES,
     from_version={"type": "str", "required": True},  # the version before the upgrade, also in a rollback
@@ -157,7 +157,7 @@ SPEC = {
     "argument_spec": ARGUMENTS,
     "required_if": [("state", "swapped", ["package"])],
     "required_by": {"conversion": "snapshot"},
-}  # type: Dict[str, Any]
+}  # type: dict[str, t.Any]
 
 
 # A node compiles what it imports in every call, so the following functions import only what the options ask for.
@@ -165,7 +165,7 @@ SPEC = {
 
 
 def _data_changes(parameters, store, node):
-    # type: (Dict[str, Any], Store, Any) -> List[Any]
+    # type: (dict[str, t.Any], Store, t.Any) -> list[t.Any]
     """Return the changes to the shards and the metastore that the options request."""
     if not (parameters["shards"] or parameters["metastore"]):
         return []
@@ -173,7 +173,7 @@ def _data_changes(parameters, store, node):
 
 
 def _snapshots(parameters, store, node):
-    # type: (Dict[str, Any], Store, Any) -> Tuple[List[Any], Any]
+    # type: (dict[str, t.Any], Store, t.Any) -> tuple[list[t.Any], t.Any]
     """Return the data changes that belong to the snapshots, and the snapshots."""
     if not parameters["snapshot"]:
         return [], NO_SNAPSHOTS
@@ -181,7 +181,7 @@ def _snapshots(parameters, store, node):
 
 
 def _hooks(parameters, store, node):
-    # type: (Dict[str, Any], Store, Any) -> Any
+    # type: (dict[str, t.Any], Store, t.Any) -> t.Any
     """Return the hooks of the product that the options name."""
     if parameters.get("couchdb"):
         return part("couchdb").swap_hooks(parameters)
@@ -191,7 +191,7 @@ def _hooks(parameters, store, node):
 
 
 def _restart(parameters):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     from .._swap import restart
     from .._swap.control import Control
 
@@ -212,7 +212,7 @@ def _remove_snapshots(backup_dir):
 
 
 def execute(parameters, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Prepare, start or follow a swap or its rollback. Check mode only predicts the result.
 
     The controller handles timeout, stall_timeout and reconnect_timeout.

@@ -13,9 +13,9 @@ __metaclass__ = type
 
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._swap.following import follow, unless_failed
 from .._swap.journal import store_of
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
@@ -24,11 +24,11 @@ ARGUMENTS = {
     "wait": {"type": "float", "default": 20},
     "secrets": {"type": "list", "elements": "str", "default": [], "no_log": True},  # to be masked in the result
 }
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     store = store_of(params["state_dir"], params["id"])
     was_running = not store.lock.is_free()
     result = follow(store, params["run"], params["wait"], time.sleep)

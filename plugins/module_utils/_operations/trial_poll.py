@@ -11,9 +11,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._influxdb.trial.files import Files
 from .._influxdb.trial.following import follow
-from .._typing import Any, Dict  # noqa: F401
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
@@ -21,11 +21,11 @@ ARGUMENTS = {
     "interval": {"type": "float", "required": True},
     "secrets": {"type": "list", "elements": "str", "default": [], "no_log": True},  # to be masked in the result
 }
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
 
 def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     files = Files(params["state_dir"])
     is_ours = files.lock.holder().get("run_id") == params["run_id"]
     result = follow(files, params["interval"]) if is_ours else None

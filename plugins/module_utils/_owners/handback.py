@@ -16,6 +16,7 @@ __metaclass__ = type
 import os
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import store
 from .._host.command import run_command
@@ -24,7 +25,6 @@ from .._packages import installed
 from .._packages.deb.policy import pins
 from .._packages.queries import read_only_manager
 from .._packages.rpm.policy import Policy
-from .._typing import Any, Callable, Dict, List  # noqa: F401
 from . import settings
 from .hold import Hold
 
@@ -32,7 +32,7 @@ BASELINE = "handback.json"
 
 
 def execute(params, check_mode, run=run_command, root=""):
-    # type: (Dict[str, Any], bool, Callable[..., Any], str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool, t.Callable[..., t.Any], str) -> dict[str, t.Any]
     """Return the module's result. root prefixes the node's paths in tests."""
     path = os.path.join(params["state_dir"], BASELINE)
     baseline = store.read_json(path)
@@ -66,7 +66,7 @@ def execute(params, check_mode, run=run_command, root=""):
 
 
 def _first_installed(names, run, root):
-    # type: (List[str], Callable[..., Any], str) -> Dict[str, Any]
+    # type: (list[str], t.Callable[..., t.Any], str) -> dict[str, t.Any]
     """Describe the first of the packages that is installed, or else the first of all."""
     packages = [installed.package(name, run, root) for name in names]
     for package in packages:
@@ -76,7 +76,7 @@ def _first_installed(names, run, root):
 
 
 def _is_still_valid(baseline, observation, is_unfinished):
-    # type: (Dict[str, Any], Dict[str, Any], bool) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any], bool) -> bool
     """Return whether the baseline is that of the same change, which is unfinished or has changed the version."""
     if baseline.get("id") != observation["id"]:
         return False
@@ -84,14 +84,14 @@ def _is_still_valid(baseline, observation, is_unfinished):
 
 
 def _observe(scope, package, run, root):
-    # type: (Dict[str, Any], Dict[str, Any], Callable[..., Any], str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any], t.Callable[..., t.Any], str) -> dict[str, t.Any]
     """Return the node's package and settings in the format of the baseline.
 
     scope is the module's parameters or an earlier baseline. unedited lists the files that have their package's content.
     """
     files = settings.files([scope["service"]] + scope["packages"], scope["files"], root)
     manager = read_only_manager(package["manager"] == "rpm", run)
-    unedited = []  # type: List[str]
+    unedited = []  # type: list[str]
     if package["installed"]:
         unedited += [path for path in files if manager.brought(package["name"], root + path)]
     unedited += [conffile["path"] for conffile in package["conffiles"] if conffile["modified"] is False]
@@ -108,7 +108,7 @@ def _observe(scope, package, run, root):
 
 
 def _differences(before, now):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
     """Return the present package and version, the package that it replaces, and the changes of files."""
     files = []
     for change in settings.changes(before["settings"], now["settings"]):
@@ -120,7 +120,7 @@ def _differences(before, now):
 
 
 def _kept_definitions(before, now):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> list[str]
     """Return the units and init scripts that have outlasted a change of the package, and are not the new package's."""
     if not now["package"] or (before["package"], before["version"]) == (now["package"], now["version"]):
         return []
@@ -133,13 +133,13 @@ def _kept_definitions(before, now):
 
 
 def _is_edited(path, observation):
-    # type: (str, Dict[str, Any]) -> bool
+    # type: (str, dict[str, t.Any]) -> bool
     """Return whether a file existed, with other content than its package's."""
     return path in observation["settings"] and path not in observation["unedited"]
 
 
 def _hold(package, names, is_requested, check_mode, run, root):
-    # type: (Dict[str, Any], List[str], bool, bool, Callable[..., Any], str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], list[str], bool, bool, t.Callable[..., t.Any], str) -> dict[str, t.Any]
     """Hold the package if that is due. Return changed and held, and after a failure hold_error."""
     hold = Hold(package, root)
     if hold.is_set():
@@ -160,7 +160,7 @@ def _hold(package, names, is_requested, check_mode, run, root):
 
 
 def _pins(package, run, root):
-    # type: (Dict[str, Any], Callable[..., Any], str) -> List[str]
+    # type: (dict[str, t.Any], t.Callable[..., t.Any], str) -> list[str]
     """Return how apt's preferences or the versionlock plugin oppose the installed version."""
     if not package["installed"]:
         return []

@@ -21,11 +21,11 @@ import stat
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host.error_output import failure_text
 from .._host.files import write_file
 from .._packages.rpm.policy import LOCK_PLUGINS, MARK
-from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .jobs import lines, read
 
 LOCK_ATTEMPTS = 150
@@ -42,7 +42,7 @@ class Hold(object):
     """
 
     def __init__(self, package, root=""):
-        # type: (Dict[str, Any], str) -> None
+        # type: (dict[str, t.Any], str) -> None
         self._package = package
         self._root = root
         self._lock_list = ""
@@ -75,16 +75,16 @@ class Hold(object):
         return all(entry in for_installed_version for entry in entries)
 
     def own_entries(self, names):
-        # type: (List[str]) -> List[str]
+        # type: (list[str]) -> list[str]
         """Return the versionlock entries that an earlier run wrote for these packages."""
         all_lines = read(self._lock_list).splitlines()
-        own = []  # type: List[str]
+        own = []  # type: list[str]
         for name in names:
             own += [entry for entry in self._entries(name) if MARK + entry in all_lines]
         return own
 
     def set(self, names, run, sleep):
-        # type: (List[str], Callable[..., Any], Callable[[float], Any]) -> None
+        # type: (list[str], t.Callable[..., t.Any], t.Callable[[float], t.Any]) -> None
         """Hold the package, or raise FleetError. names are those of the packages that it may have replaced."""
         name = self._package["name"]
         if not self.tool:
@@ -97,7 +97,7 @@ class Hold(object):
             _run_when_free(["zypper", "-n", "addlock", name], None, run, sleep)
 
     def _entries(self, name):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the versionlock entries of a package, for any version."""
         pattern = r"(?:\d+:)?{0}-[\d*]".format(re.escape(name))
         return [line for line in lines(self._lock_list) if re.match(pattern, line)]
@@ -109,7 +109,7 @@ class Hold(object):
         return form.format(name=self._package["name"], epoch=epoch or 0, version=version)
 
     def _replace_entries(self, old_entries):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """Remove versionlock entries with their marks, and append a marked one for the installed version."""
         has_dnf = os.path.exists(self._root + "/usr/bin/dnf")
         new_entry = self._entry(DNF_ENTRY if has_dnf else YUM_ENTRY)
@@ -125,7 +125,7 @@ class Hold(object):
 
 
 def _run_when_free(argv, data, run, sleep):
-    # type: (List[str], Optional[str], Callable[..., Any], Callable[[float], Any]) -> None
+    # type: (list[str], t.Optional[str], t.Callable[..., t.Any], t.Callable[[float], t.Any]) -> None
     """Run a package manager's command, and repeat it while another process has its lock. Raises FleetError."""
     for _attempt in range(LOCK_ATTEMPTS):
         result = run(argv, data=data)

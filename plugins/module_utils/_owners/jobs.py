@@ -22,8 +22,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs
-from .._typing import Iterator, List, Optional, Tuple  # noqa: F401
 
 Job = collections.namedtuple("Job", ["source", "text"])
 """source: RUNNING, a unit or a cron file. text: the program's base name and its arguments, each followed by a blank.
@@ -69,14 +69,14 @@ def read(path):
 
 
 def lines(path):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return a file's lines without comment lines, with continuations joined."""
     text = re.sub(r"(?m)^[ \t]*[#;].*", "", read(path)).replace("\\\n", " ")
     return [line.strip() for line in text.splitlines() if line.strip()]
 
 
 def paths(pattern, root):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return the sorted matches of a glob pattern below root, without root."""
     return sorted(path.replace(root, "", 1) for path in glob.glob(root + pattern))
 
@@ -100,7 +100,7 @@ class Jobs(object):
         self.running = list(self._of_processes())
 
     def find(self, pattern):
-        # type: (str) -> Optional[Job]
+        # type: (str) -> t.Optional[Job]
         """Return the first scheduled or running command that begins with a regular expression."""
         for job in self.scheduled + self.running:
             if re.match(pattern, job.text):
@@ -108,14 +108,14 @@ class Jobs(object):
         return None
 
     def _enabled_units(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         if not self.has_systemd:
             return []
         names = [os.path.basename(link) for link in paths("/etc/systemd/system/*.wants/*", self.root)]
         return [name for name in names if self._unit_lines(name)]
 
     def _unit_lines(self, name):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the lines of a unit and of its drop-ins in /etc; none if it is masked or missing."""
         unit = lines(self._unit_file(name))
         if not unit:
@@ -136,7 +136,7 @@ class Jobs(object):
         return ""
 
     def _of_units(self):
-        # type: () -> Iterator[Job]
+        # type: () -> t.Iterator[Job]
         for name in self.units:
             unit = self._unit_lines(name)
             if name.endswith(".timer"):
@@ -146,7 +146,7 @@ class Jobs(object):
                     yield Job(name, text)
 
     def _of_cron(self):
-        # type: () -> Iterator[Job]
+        # type: () -> t.Iterator[Job]
         is_debian = os.path.exists(self.root + "/etc/debian_version")
         skipped = SKIPPED_BY_DEBIAN_CRON if is_debian else SKIPPED_BY_OTHER_CRON
         for path, shell_line in self._cron_entries():
@@ -156,7 +156,7 @@ class Jobs(object):
                 yield Job(path, text)
 
     def _cron_entries(self):
-        # type: () -> Iterator[Tuple[str, str]]
+        # type: () -> t.Iterator[tuple[str, str]]
         """Yield the file and the shell line of each entry. A script in /etc/cron.daily or the like is its own line."""
         for path in paths("/etc/cron.*ly/*", self.root):
             if os.access(self.root + path, os.X_OK):
@@ -169,7 +169,7 @@ class Jobs(object):
                         yield path, match.group(1)
 
     def _of_processes(self):
-        # type: () -> Iterator[Job]
+        # type: () -> t.Iterator[Job]
         proc = self.root + "/proc"
         for pid in procfs.pids(proc):
             words = " ".join(procfs.command_line(pid, proc)).split()[:MAX_WORDS]
@@ -182,7 +182,7 @@ class Jobs(object):
                 yield Job(RUNNING, _job_text(words[position:]))
 
     def _commands(self, line, depth=SCRIPT_DEPTH):
-        # type: (str, int) -> Iterator[str]
+        # type: (str, int) -> t.Iterator[str]
         """Yield the commands of a shell line, and those of the operator's scripts that it calls, down to a depth."""
         for words in _simple_commands(line):
             for position in _program_positions(words):
@@ -212,7 +212,7 @@ class Jobs(object):
 
 
 def _simple_commands(line):
-    # type: (str) -> Iterator[List[str]]
+    # type: (str) -> t.Iterator[list[str]]
     """Yield the words of each command in a shell line, without the assignments before it."""
     # Drop the comment, the redirections of output, and the quotes.
     bare_line = re.sub(r"\s#.*|>+\s*[^\s;]+|[\"']", "", line)
@@ -233,7 +233,7 @@ def _is_launcher(program):
 
 
 def _program_positions(words):
-    # type: (List[str]) -> List[int]
+    # type: (list[str]) -> list[int]
     """Return the positions at which a command line may name a program: the first, or after a launcher any."""
     if not words:
         return []
@@ -243,12 +243,12 @@ def _program_positions(words):
 
 
 def _job_text(words):
-    # type: (List[str]) -> str
+    # type: (list[str]) -> str
     return " ".join([os.path.basename(words[0])] + words[1:]) + " "
 
 
 def _triggered_unit(timer_name, timer_lines):
-    # type: (str, List[str]) -> str
+    # type: (str, list[str]) -> str
     """Return the unit that a timer starts: that of Unit=, or else the service with the timer's name."""
     stated = _directive_values(timer_lines, "Unit")
     if stated:
@@ -257,9 +257,9 @@ def _triggered_unit(timer_name, timer_lines):
 
 
 def _directive_values(unit_lines, key):
-    # type: (List[str], str) -> List[str]
+    # type: (list[str], str) -> list[str]
     """Return the values of a directive, in whatever section. An empty assignment resets the list."""
-    values = []  # type: List[str]
+    values = []  # type: list[str]
     for line in unit_lines:
         name, _equals, value = line.partition("=")
         if name.strip() != key:

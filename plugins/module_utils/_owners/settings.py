@@ -17,8 +17,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from .. import _annotations as t  # noqa: F401
 from .._host import unit_files
-from .._typing import Any, Dict, List, Tuple  # noqa: F401
 from .jobs import lines, paths
 
 DIRECTORIES = (
@@ -39,7 +39,7 @@ IN_SERVICE = ("couchdb.maintenance_mode", "false")
 
 
 def files(names, more, root=""):
-    # type: (List[str], List[str], str) -> List[str]
+    # type: (list[str], list[str], str) -> list[str]
     """Return the configuration files of the services and packages with these names, and those of more that exist."""
     candidates = list(more)
     for name in names:
@@ -56,9 +56,9 @@ def _is_configuration(path):
 
 
 def digests(path):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     """Return a digest for each SECTION.KEY of a file. Lines that assign nothing count under the empty name."""
-    by_name = {}  # type: Dict[str, str]
+    by_name = {}  # type: dict[str, str]
     section_prefix = ""
     for line in lines(path):
         header = SECTION.match(line)
@@ -74,7 +74,7 @@ def digests(path):
 
 
 def _assignments(line, section_prefix):
-    # type: (str, str) -> List[Tuple[str, str]]
+    # type: (str, str) -> list[tuple[str, str]]
     """Return the names and values in a line. A variable of a unit is named Environment=NAME."""
     if line.startswith(ENVIRONMENT):
         variables = unit_files.assignments(unit_files.words(line[len(ENVIRONMENT) :]))
@@ -87,7 +87,7 @@ def _assignments(line, section_prefix):
 
 
 def changes(before, after):
-    # type: (Dict[str, Dict[str, str]], Dict[str, Dict[str, str]]) -> List[Dict[str, Any]]
+    # type: (dict[str, dict[str, str]], dict[str, dict[str, str]]) -> list[dict[str, t.Any]]
     """Compare the digests of files, given by path. Return how each file changed, and the names set and unset in it.
 
     A missing file equals one without settings. A removed file has no names under unset.
@@ -99,7 +99,7 @@ def changes(before, after):
         if old == new:
             continue
         set_names = sorted(name for name in new if name and new[name] != old.get(name))
-        unset_names = []  # type: List[str]
+        unset_names = []  # type: list[str]
         if path not in before:
             change = "created"
         elif path not in after:

@@ -20,8 +20,8 @@ import fnmatch
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._packages import lock
-from .._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional  # noqa: F401
 from . import settings
 from .hold import Hold
 from .jobs import (
@@ -85,7 +85,7 @@ START_COMMAND = r"systemctl (?:-\S+ )*(?:re)?start (?:\S+ )*{0}(?:\.service)? |(
 
 
 def describe(package, service, processes, run, root=""):
-    # type: (Dict[str, Any], Dict[str, Any], List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any], list[dict[str, t.Any]], t.Callable[[list[str]], t.Any], str) -> dict[str, t.Any]
     """Return the key managed_by of node_info, given its other keys."""
     hold = Hold(package, root)
     result = {
@@ -94,7 +94,7 @@ def describe(package, service, processes, run, root=""):
         "hold_tool": hold.tool,
         "held": hold.is_set(),
         "package_lock": "",
-    }  # type: Dict[str, Any]
+    }  # type: dict[str, t.Any]
     if not package["installed"] and not service["exists"]:
         return result
     result["package_lock"] = _lock_holder(package["manager"], run, root)
@@ -120,13 +120,13 @@ def describe(package, service, processes, run, root=""):
 
 
 def _entries(kind, owners):
-    # type: (str, Iterable[Owner]) -> List[Dict[str, str]]
+    # type: (str, t.Iterable[Owner]) -> list[dict[str, str]]
     """Return the owners of one kind as entries of the result, sorted and without duplicates."""
     return [{"kind": kind, "name": owner.name, "source": owner.source} for owner in sorted(set(owners))]
 
 
 def _lock_holder(manager, run, root):
-    # type: (str, Any, str) -> str
+    # type: (str, t.Any, str) -> str
     """Describe the process that holds the package manager's lock, or return ""."""
     if manager == "dpkg":
         return lock.of_dpkg(root + "/var/lib/dpkg").holder()
@@ -136,9 +136,9 @@ def _lock_holder(manager, run, root):
 
 
 def _configuration_files(package, service, processes, root):
-    # type: (Dict[str, Any], Dict[str, Any], List[Dict[str, Any]], str) -> List[str]
+    # type: (dict[str, t.Any], dict[str, t.Any], list[dict[str, t.Any]], str) -> list[str]
     """Return the files at the usual places, those on the processes' command lines, and those of the service."""
-    more = []  # type: List[str]
+    more = []  # type: list[str]
     for process in processes:
         # A path may be an argument of its own, or follow "=".
         more += [word.rpartition("=")[2] for word in process["args"] if word.endswith(settings.ENDINGS)]
@@ -147,7 +147,7 @@ def _configuration_files(package, service, processes, root):
 
 
 def _agents(jobs, files):
-    # type: (Jobs, List[str]) -> Iterator[Owner]
+    # type: (Jobs, list[str]) -> t.Iterator[Owner]
     """Yield each tool of configuration management: with its job, or else with the first file that has its header."""
     first_lines = {path: read(jobs.root + path).splitlines()[:HEADER_LINES] for path in files}
     for agent in AGENTS:
@@ -164,13 +164,13 @@ def _agents(jobs, files):
 
 
 def _has_header(first_lines, agent):
-    # type: (List[str], Agent) -> bool
+    # type: (list[str], Agent) -> bool
     pattern = HEADER.format(agent.header_name)
     return any(re.match(pattern, line[:HEADER_COLUMNS]) for line in first_lines)
 
 
 def _puppet_agent(jobs):
-    # type: (Jobs) -> Optional[Job]
+    # type: (Jobs) -> t.Optional[Job]
     """Return the job of Puppet's agent, or None if it has none or is disabled."""
     for path in PUPPET_LOCKS:
         # An agent that a hook of this collection has paused still counts.
@@ -180,7 +180,7 @@ def _puppet_agent(jobs):
 
 
 def _pins(name, root):
-    # type: (str, str) -> Iterator[Owner]
+    # type: (str, str) -> t.Iterator[Owner]
     """Yield apt's pins that name the package and can downgrade it."""
     # apt reads only the files without an extension or with .pref.
     parts = [path for path in paths("/etc/apt/preferences.d/*", root) if re.search(r"/(?:[\w-]+|[\w.-]+\.pref)$", path)]
@@ -195,7 +195,7 @@ def _pins(name, root):
 
 
 def _watchdogs(jobs, names):
-    # type: (Jobs, List[str]) -> Iterator[Owner]
+    # type: (Jobs, list[str]) -> t.Iterator[Owner]
     """Yield each watchdog with each of its files that starts a service or program with one of these names."""
     any_name = "|".join(re.escape(name) for name in names)
     whole_name = r"(?<![\w-])(?:{0})(?![\w/-])".format(any_name)
@@ -209,12 +209,12 @@ def _watchdogs(jobs, names):
 
 
 def _watchdog_files(watchdog, root):
-    # type: (Watchdog, str) -> List[str]
+    # type: (Watchdog, str) -> list[str]
     """Return a watchdog's configuration files, and those that their include lines name."""
-    main_files = []  # type: List[str]
+    main_files = []  # type: list[str]
     for pattern in watchdog.files:
         main_files += paths(pattern, root)
-    included = []  # type: List[str]
+    included = []  # type: list[str]
     for path in main_files:
         for line in lines(root + path):
             if re.match(r"include\s", line):
@@ -233,7 +233,7 @@ def _has_active_check(path, start_pattern):
 
 
 def _restart_jobs(jobs, service):
-    # type: (Jobs, str) -> Iterator[Owner]
+    # type: (Jobs, str) -> t.Iterator[Owner]
     """Yield the scheduled commands that start or restart the service, apart from those of its own unit."""
     pattern = START_COMMAND.format(re.escape(service))
     for job in jobs.scheduled:

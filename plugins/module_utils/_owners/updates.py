@@ -21,8 +21,8 @@ import fnmatch
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._packages.order import is_newer, sort_key
-from .._typing import Any, Callable, Dict, Iterator, List, Optional, Set  # noqa: F401
 from .jobs import (
     Jobs,  # noqa: F401
     lines,
@@ -55,7 +55,7 @@ DOWNGRADE_PRIORITY = 1000
 
 
 def updaters(package, jobs, run):
-    # type: (Dict[str, Any], Jobs, Callable[[List[str]], Any]) -> List[Updater]
+    # type: (dict[str, t.Any], Jobs, t.Callable[[list[str]], t.Any]) -> list[Updater]
     """Return the updaters that may change an installed package."""
     if package["manager"] == "dpkg":
         return _unattended_upgrades(package, jobs, run) + _scheduled_apt_upgrades(package, jobs, run)
@@ -65,7 +65,7 @@ def updaters(package, jobs, run):
 
 
 def _unattended_upgrades(package, jobs, run):
-    # type: (Dict[str, Any], Jobs, Callable[[List[str]], Any]) -> List[Updater]
+    # type: (dict[str, t.Any], Jobs, t.Callable[[list[str]], t.Any]) -> list[Updater]
     """Return a list with unattended-upgrades if it is scheduled and may change the package, or else []."""
     if not os.path.exists(jobs.root + "/usr/bin/unattended-upgrade"):
         return []
@@ -83,9 +83,9 @@ def _unattended_upgrades(package, jobs, run):
 
 
 def _apt_config(run):
-    # type: (Callable[[List[str]], Any]) -> Dict[str, List[str]]
+    # type: (t.Callable[[list[str]], t.Any]) -> dict[str, list[str]]
     """Return the values of apt's settings by name, in lower case and without the prefix Unattended-Upgrade::."""
-    config = {}  # type: Dict[str, List[str]]
+    config = {}  # type: dict[str, list[str]]
     for key, value in re.findall(r'(?m)^(\S+?)(?:::)? "(.+)";$', run(["apt-config", "dump"]).out):
         name = key.lower().replace("unattended-upgrade::", "")
         config.setdefault(name, []).append(value)
@@ -93,7 +93,7 @@ def _apt_config(run):
 
 
 def _unattended_schedule(config, jobs):
-    # type: (Dict[str, List[str]], Jobs) -> Optional[str]
+    # type: (dict[str, list[str]], Jobs) -> t.Optional[str]
     """Return the unit or file that runs unattended-upgrades, or None."""
     for job in jobs.scheduled:
         if re.match(UNATTENDED_UPGRADE, job.text):
@@ -114,7 +114,7 @@ def _unattended_schedule(config, jobs):
 
 
 def _is_excluded(name, config):
-    # type: (str, Dict[str, List[str]]) -> bool
+    # type: (str, dict[str, list[str]]) -> bool
     """Return whether a package is missing from a strict whitelist, or is on the blacklist."""
     whitelist = config.get("package-whitelist", [""])  # without one, every name matches
     if _is_on(config, "package-whitelist-strict") and not _matches_any(whitelist, name):
@@ -123,12 +123,12 @@ def _is_excluded(name, config):
 
 
 def _is_on(config, key):
-    # type: (Dict[str, List[str]], str) -> bool
+    # type: (dict[str, list[str]], str) -> bool
     return config.get(key, [""])[0].lower() in TRUE
 
 
 def _matches_any(expressions, name):
-    # type: (List[str], str) -> bool
+    # type: (list[str], str) -> bool
     """Return whether a name begins with one of the regular expressions. An invalid one ends the search."""
     try:
         return any(re.match(expression, name) for expression in expressions)
@@ -137,7 +137,7 @@ def _matches_any(expressions, name):
 
 
 def _apt_versions(name, run):
-    # type: (str, Callable[[List[str]], Any]) -> List[AptVersion]
+    # type: (str, t.Callable[[list[str]], t.Any]) -> list[AptVersion]
     """Return apt's version table for a package."""
     output = run(POLICY + [name]).out
     rows = []
@@ -157,7 +157,7 @@ def _apt_versions(name, run):
 
 
 def _candidate(available, installed, allows_downgrades):
-    # type: (List[AptVersion], str, bool) -> Optional[str]
+    # type: (list[AptVersion], str, bool) -> t.Optional[str]
     """Return the version that apt would install by the rules of apt_preferences(5), or None if there is no change."""
     eligible = []
     for row in available:
@@ -176,7 +176,7 @@ def _candidate(available, installed, allows_downgrades):
 
 
 def _allowed_sources(config, run, root):
-    # type: (Dict[str, List[str]], Callable[[List[str]], Any], str) -> Set[str]
+    # type: (dict[str, list[str]], t.Callable[[list[str]], t.Any], str) -> set[str]
     """Return the package lists from which unattended-upgrades may install."""
     patterns = _origin_patterns(config, root)
     output = run(POLICY).out
@@ -190,7 +190,7 @@ def _allowed_sources(config, run, root):
 
 
 def _origin_patterns(config, root):
-    # type: (Dict[str, List[str]], str) -> List[str]
+    # type: (dict[str, list[str]], str) -> list[str]
     """Return Origins-Pattern, and Allowed-Origins in the same form, with their variables replaced."""
     patterns = list(config.get("origins-pattern", []))
     for entry in config.get("allowed-origins", []):
@@ -207,7 +207,7 @@ def _origin_patterns(config, root):
 
 
 def _matches_origin(pattern, fields):
-    # type: (str, Dict[str, str]) -> bool
+    # type: (str, dict[str, str]) -> bool
     """Return whether the fields of a package list match every term of a pattern such as "origin=Debian,a=stable*"."""
     for term in re.split(r"(?<!\\),", pattern):
         key, _equals, wanted = term.replace("\\", "").partition("=")
@@ -219,7 +219,7 @@ def _matches_origin(pattern, fields):
 
 
 def _scheduled_apt_upgrades(package, jobs, run):
-    # type: (Dict[str, Any], Jobs, Callable[[List[str]], Any]) -> List[Updater]
+    # type: (dict[str, t.Any], Jobs, t.Callable[[list[str]], t.Any]) -> list[Updater]
     """Return the operator's own jobs and the actions of cron-apt that upgrade packages."""
     apt_jobs = [AptJob("scheduled apt upgrade", job.source, job.text) for job in jobs.scheduled]
     apt_jobs += _cron_apt_actions(jobs)
@@ -233,11 +233,11 @@ def _scheduled_apt_upgrades(package, jobs, run):
 
 
 def _cron_apt_actions(jobs):
-    # type: (Jobs) -> List[AptJob]
+    # type: (Jobs) -> list[AptJob]
     """Return the commands of cron-apt, if it runs. By default they only download."""
     if not jobs.find("cron-apt "):
         return []
-    actions = []  # type: List[AptJob]
+    actions = []  # type: list[AptJob]
     for path in paths("/etc/cron-apt/action.d/*", jobs.root):
         if "." not in os.path.basename(path):
             actions += [AptJob("cron-apt", path, "apt-get {0} ".format(line)) for line in lines(jobs.root + path)]
@@ -245,13 +245,13 @@ def _cron_apt_actions(jobs):
 
 
 def _rpm_jobs(jobs):
-    # type: (Jobs) -> List[RpmJob]
+    # type: (Jobs) -> list[RpmJob]
     """Return the jobs that install updates with dnf or yum."""
     return list(_dnf_automatic(jobs)) + list(_yum_cron(jobs.root)) + list(_scheduled_rpm_updates(jobs))
 
 
 def _dnf_automatic(jobs):
-    # type: (Jobs) -> Iterator[RpmJob]
+    # type: (Jobs) -> t.Iterator[RpmJob]
     config = _assignments(jobs.root + "/etc/dnf/automatic.conf")
     for unit in jobs.units:
         always_installs = unit == "dnf-automatic-install.timer"
@@ -261,7 +261,7 @@ def _dnf_automatic(jobs):
 
 
 def _yum_cron(root):
-    # type: (str) -> Iterator[RpmJob]
+    # type: (str) -> t.Iterator[RpmJob]
     if not os.path.exists(root + "/var/lock/subsys/yum-cron"):  # its service only creates this file
         return
     for path in paths("/etc/yum/yum-cron*.conf", root):
@@ -276,7 +276,7 @@ def _yum_cron(root):
 
 
 def _scheduled_rpm_updates(jobs):
-    # type: (Jobs) -> Iterator[RpmJob]
+    # type: (Jobs) -> t.Iterator[RpmJob]
     """Yield the operator's own jobs. The script of yum-cron is not one of them."""
     for job in jobs.scheduled:
         if re.match(RPM_UPGRADE, job.text) and not job.source.endswith("yum.cron"):
@@ -285,19 +285,19 @@ def _scheduled_rpm_updates(jobs):
 
 
 def _applies_updates(config):
-    # type: (Dict[str, str]) -> bool
+    # type: (dict[str, str]) -> bool
     return config.get("apply_updates", "").lower() in TRUE
 
 
 def _options_of_command(command):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the words of those options in a command of dnf or yum that select the updates."""
     options = re.findall(r"--security|(?:--exclude|--disablerepo|--enablerepo|-x)[= ]\S+", command)
     return " ".join(options).split()
 
 
 def _options_of_config(config):
-    # type: (Dict[str, str]) -> List[str]
+    # type: (dict[str, str]) -> list[str]
     """Return the options that select the same updates as the configuration of dnf-automatic or yum-cron."""
     excluded = config.get("excludepkgs", config.get("exclude", ""))
     options = ["--exclude=" + pattern for pattern in excluded.replace(",", " ").split()]
@@ -308,7 +308,7 @@ def _options_of_config(config):
 
 
 def _rpm_update(name, job, run):
-    # type: (str, RpmJob, Callable[[List[str]], Any]) -> Optional[str]
+    # type: (str, RpmJob, t.Callable[[list[str]], t.Any]) -> t.Optional[str]
     """Return the version of a package that a job would install, or None."""
     # yum would wait for its lock without a limit.
     output = run(["timeout", "30", job.program, "-C", "-q", "check-update"] + job.options + [name]).out
@@ -317,6 +317,6 @@ def _rpm_update(name, job, run):
 
 
 def _assignments(path):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     """Return the KEY=VALUE lines of a file, in whatever section, without the quotes around the values."""
     return {key: value.strip("\"' ") for key, value in re.findall(r"(?m)^(\w+)[ \t]*=(.*)", read(path))}

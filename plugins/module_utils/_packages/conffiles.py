@@ -22,8 +22,8 @@ import hashlib
 import os
 import stat
 
+from .. import _annotations as t  # noqa: F401
 from .._host.store import read_json
-from .._typing import Any, Callable, Dict, List, Set  # noqa: F401
 
 PADDING = b"\n"
 """Appended to an edited file in a rebuilt package: it changes the digest, but not the meaning."""
@@ -67,7 +67,7 @@ def is_as_recorded(conffile):
 
 
 def staged(stage):
-    # type: (str) -> List[Dict[str, Any]]
+    # type: (str) -> list[dict[str, t.Any]]
     """Return the metadata of the packages in the staging directory, each with its path."""
     records = []
     for record_file in sorted(glob.glob(os.path.join(stage, "*.json"))):
@@ -84,12 +84,12 @@ class Conffiles(object):
     """
 
     def __init__(self, run, root=""):
-        # type: (Callable[..., Any], str) -> None
+        # type: (t.Callable[..., t.Any], str) -> None
         self.run = run
         self.root = root
 
     def listed(self, name):
-        # type: (str) -> List[Conffile]
+        # type: (str) -> list[Conffile]
         """Return the configuration files of an installed package."""
         raise NotImplementedError
 
@@ -99,7 +99,7 @@ class Conffiles(object):
         raise NotImplementedError
 
     def vendor_digests(self, name, packages):
-        # type: (str, List[str]) -> List[Dict[str, str]]
+        # type: (str, list[str]) -> list[dict[str, str]]
         """Return the digests by path from each source that shows what the vendor shipped.
 
         packages are the paths of original package files.
@@ -107,7 +107,7 @@ class Conffiles(object):
         raise NotImplementedError
 
     def suspects(self, name, stage):
-        # type: (str, str) -> List[Conffile]
+        # type: (str, str) -> list[Conffile]
         """Return the files of a tainted record, except those that are verifiably the vendor's."""
         listed = self.listed(name)
         if not listed or not self.is_tainted(name):
@@ -118,18 +118,18 @@ class Conffiles(object):
         return [conffile for conffile in listed if not _is_vendors(conffile, vendor_digests)]
 
     def unprotected(self, name, stage):
-        # type: (str, str) -> List[str]
+        # type: (str, str) -> list[str]
         """Return the files that may be edited and that the next update would replace nevertheless."""
         return [conffile.location for conffile in self.suspects(name, stage) if is_as_recorded(conffile)]
 
     def edited(self, name, stage):
-        # type: (str, str) -> Set[Conffile]
+        # type: (str, str) -> set[Conffile]
         """Return the files that are edited or deleted, or have to be treated as edited."""
         differing = {conffile for conffile in self.listed(name) if not is_as_recorded(conffile)}
         return differing | set(self.suspects(name, stage))
 
     def substitutes(self, name, stage, directory):
-        # type: (str, str, str) -> Dict[str, str]
+        # type: (str, str, str) -> dict[str, str]
         """Write what a rebuilt package contains in place of edited and deleted files.
 
         Return the written files by their paths in the package.
@@ -147,7 +147,7 @@ class NoConffiles(Conffiles):
     """The empty records of an archive install, which never installs configuration files."""
 
     def listed(self, name):
-        # type: (str) -> List[Conffile]
+        # type: (str) -> list[Conffile]
         return []
 
     def is_tainted(self, name):
@@ -156,7 +156,7 @@ class NoConffiles(Conffiles):
 
 
 def _is_vendors(conffile, vendor_digests):
-    # type: (Conffile, List[Dict[str, str]]) -> bool
+    # type: (Conffile, list[dict[str, str]]) -> bool
     """Return whether a file is as recorded, and one of the sources shows that the vendor shipped it so."""
     if not is_as_recorded(conffile):
         return False

@@ -15,8 +15,8 @@ __metaclass__ = type
 
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._release import canonical
-from .._typing import Any, Callable, Dict, Set, Tuple  # noqa: F401
 
 KIB = 1024
 DEFAULTS = "/opt/couchdb/etc/default.ini"
@@ -27,7 +27,7 @@ RELATIONS = ("Pre-Depends", "Depends", "Conflicts", "Breaks", "Replaces")
 
 
 def of_deb(control, read_payload):
-    # type: (Dict[str, str], Callable[[Set[str]], Tuple[Dict[str, int], Dict[str, str]]]) -> Dict[str, Any]
+    # type: (dict[str, str], t.Callable[[set[str]], tuple[dict[str, int], dict[str, str]]]) -> dict[str, t.Any]
     """Describe a deb. Raises ValueError if it lacks a required field.
 
     control: the text of each of CONTROL_FILES, or "".
@@ -63,7 +63,7 @@ def of_deb(control, read_payload):
 
 
 def of_rpm(metadata, traits, read_texts):
-    # type: (Any, Any, Callable[[Set[str]], Dict[str, str]]) -> Dict[str, Any]
+    # type: (t.Any, t.Any, t.Callable[[set[str]], dict[str, str]]) -> dict[str, t.Any]
     """Describe an rpm, given its Metadata and traits from rpm_file. read_texts returns the given files by path."""
     texts = read_texts(set(metadata.conffiles) | {DEFAULTS})
     return {
@@ -83,7 +83,7 @@ def of_rpm(metadata, traits, read_texts):
 
 
 def parse_fields(control):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     """Return the fields of a control file, each on one line."""
     unfolded = re.sub(r"\n[ \t]+", " ", control)  # an indented line continues its field
     fields = {}

@@ -19,9 +19,9 @@ import array
 import fcntl
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host import links, procfs
 from .._host.execution import is_noexec
-from .._typing import Any, Callable, Dict, List  # noqa: F401
 from . import installed, layout, overlay, service_files
 from .archive import installation
 from .deb import dependencies as deb_dependencies
@@ -35,7 +35,7 @@ IMMUTABLE = 0x10  # FS_IMMUTABLE_FL of linux/fs.h
 
 
 def describe(package, replaced, run, mounts=procfs.MOUNT_TABLE):
-    # type: (Dict[str, Any], List[str], Callable[[List[str]], Any], str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], list[str], t.Callable[[list[str]], t.Any], str) -> dict[str, t.Any]
     """Return everything node_install_info reports. package: its arguments; replaced: paths of files."""
     directories = package.get("directories", [])
     link_errors = links.unsafe(replaced + directories)
@@ -49,7 +49,7 @@ def describe(package, replaced, run, mounts=procfs.MOUNT_TABLE):
         "noexec": is_noexec(package.get("state_dir") or "/"),
         "reset": [],
         "overlays": overlay.shortages(directories + ["/var/lib/" + package["name"]]),
-    }  # type: Dict[str, Any]
+    }  # type: dict[str, t.Any]
     if package.get("binary"):
         result.update(_archive_obstacles(package["binary"], replaced, run, mounts))
     else:
@@ -58,7 +58,7 @@ def describe(package, replaced, run, mounts=procfs.MOUNT_TABLE):
 
 
 def _archive_obstacles(binary, replaced, run, mounts):
-    # type: (str, List[str], Callable[[List[str]], Any], str) -> Dict[str, Any]
+    # type: (str, list[str], t.Callable[[list[str]], t.Any], str) -> dict[str, t.Any]
     targets = sorted(installation.binaries(binary, run).values())
     targets += [path for path in replaced if os.path.exists(path)]
     return {
@@ -72,7 +72,7 @@ def _archive_obstacles(binary, replaced, run, mounts):
 
 
 def _package_obstacles(package, replaced, run, mounts):
-    # type: (Dict[str, Any], List[str], Callable[[List[str]], Any], str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], list[str], t.Callable[[list[str]], t.Any], str) -> dict[str, t.Any]
     manager = installed.package(package["name"], run)["manager"]
     is_rpm = manager == "rpm"
     if is_rpm:
@@ -93,7 +93,7 @@ def _package_obstacles(package, replaced, run, mounts):
     if manager == "dpkg" and is_noexec(DPKG_SCRIPTS):
         fixed.append({"path": DPKG_SCRIPTS, "why": "noexec"})
 
-    result = {"reset": reset, "manager": manager, "fixed": fixed}  # type: Dict[str, Any]
+    result = {"reset": reset, "manager": manager, "fixed": fixed}  # type: dict[str, t.Any]
     result.update(obstacles)
     if package.get("service"):
         result.update(service_files.predict(package, manager, run))
@@ -101,7 +101,7 @@ def _package_obstacles(package, replaced, run, mounts):
 
 
 def unreplaceable(replaced, files, mounts):
-    # type: (List[str], List[str], str) -> List[Dict[str, str]]
+    # type: (list[str], list[str], str) -> list[dict[str, str]]
     """Return path and reason of each file that a rename cannot replace, and each directory that cannot be written.
 
     replaced: the files to check, with their directories; files: further ones, of which only the directories count.

@@ -14,8 +14,8 @@ import os
 import platform
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .. import _release
-from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .conffiles import staged
 from .deb.conffiles import DebConffiles
 from .rpm.conffiles import RpmConffiles
@@ -30,14 +30,14 @@ RPM_DIGEST_DIFFERS = "5"
 
 
 def architecture(run):
-    # type: (Callable[[List[str]], Any]) -> str
+    # type: (t.Callable[[list[str]], t.Any]) -> str
     """Return dpkg's architecture name, or else the kernel's."""
     result = run(["dpkg", "--print-architecture"])
     return result.out.strip() if result.rc == 0 else platform.machine()
 
 
 def package(name, run, root=""):
-    # type: (str, Callable[[List[str]], Any], str) -> Dict[str, Any]
+    # type: (str, t.Callable[[list[str]], t.Any], str) -> dict[str, t.Any]
     """Describe a package. If both dpkg and rpm exist, use the one that installed it, or else the system."""
     by_dpkg = dpkg_package(name, run, root)
     by_rpm = rpm_package(name, run)
@@ -55,7 +55,7 @@ def package(name, run, root=""):
 
 
 def unprotected_conffiles(packages, state_dir, run, root=""):
-    # type: (List[Dict[str, Any]], str, Callable[[List[str]], Any], str) -> Dict[str, List[str]]
+    # type: (list[dict[str, t.Any]], str, t.Callable[[list[str]], t.Any], str) -> dict[str, list[str]]
     """Return, by package, the configuration files whose edits an update would discard.
 
     packages are results of package(). Staged packages, such as displaced ones, are included.
@@ -78,7 +78,7 @@ def unprotected_conffiles(packages, state_dir, run, root=""):
 
 
 def dpkg_package(name, run, root=""):
-    # type: (str, Callable[[List[str]], Any], str) -> Optional[Dict[str, Any]]
+    # type: (str, t.Callable[[list[str]], t.Any], str) -> t.Optional[dict[str, t.Any]]
     """Return dpkg's record of a package, or None without dpkg."""
     result = run(["dpkg-query", "-W", "-f", DPKG_FORMAT, name])
     if result.rc == COMMAND_NOT_FOUND:
@@ -91,7 +91,7 @@ def dpkg_package(name, run, root=""):
 
 
 def dpkg_conffiles(text, root=""):
-    # type: (str, str) -> List[Dict[str, Any]]
+    # type: (str, str) -> list[dict[str, t.Any]]
     """Return the configuration files and whether each is modified (None if unknown). text: dpkg's field Conffiles."""
     conffiles = []
     for line in text.splitlines():
@@ -104,7 +104,7 @@ def dpkg_conffiles(text, root=""):
 
 
 def rpm_package(name, run):
-    # type: (str, Callable[[List[str]], Any]) -> Optional[Dict[str, Any]]
+    # type: (str, t.Callable[[list[str]], t.Any]) -> t.Optional[dict[str, t.Any]]
     """Return rpm's record of a package, or None without rpm."""
     result = run(["rpm", "-q", "--qf", RPM_FORMAT, name])
     if result.rc == COMMAND_NOT_FOUND:
@@ -118,7 +118,7 @@ def rpm_package(name, run):
 
 
 def rpm_conffiles(paths, verification):
-    # type: (List[str], str) -> List[Dict[str, Any]]
+    # type: (list[str], str) -> list[dict[str, t.Any]]
     """Return the configuration files and whether each is modified (None if it is missing).
 
     verification is the output of rpm -V, which lists only differing files: the flags first, and the path last.
@@ -139,7 +139,7 @@ def rpm_conffiles(paths, verification):
 
 
 def of_image(name, version):
-    # type: (str, Optional[str]) -> Dict[str, Any]
+    # type: (str, t.Optional[str]) -> dict[str, t.Any]
     """Describe a container's image as a package. Without a version, it is not installed."""
     return _package("image", name, installed=bool(version), version=version)
 
@@ -148,12 +148,12 @@ def _package(
     manager,  # type: str
     name,  # type: str
     installed=False,  # type: bool
-    version=None,  # type: Optional[str]
-    arch=None,  # type: Optional[str]
-    status=None,  # type: Optional[str]
-    conffiles=None,  # type: Optional[List[Dict[str, Any]]]
+    version=None,  # type: t.Optional[str]
+    arch=None,  # type: t.Optional[str]
+    status=None,  # type: t.Optional[str]
+    conffiles=None,  # type: t.Optional[list[dict[str, t.Any]]]
 ):
-    # type: (...) -> Dict[str, Any]
+    # type: (...) -> dict[str, t.Any]
     """Return a package's description as node_info reports it."""
     return {
         "manager": manager,
@@ -168,7 +168,7 @@ def _package(
 
 
 def _is_modified(path, md5):
-    # type: (str, str) -> Optional[bool]
+    # type: (str, str) -> t.Optional[bool]
     """Return whether a file differs from its digest, or None if that is unknown."""
     try:
         with io.open(path, "rb") as stream:
@@ -178,7 +178,7 @@ def _is_modified(path, md5):
 
 
 def owner_of(path, manager, run):
-    # type: (str, str, Callable[[List[str]], Any]) -> Optional[str]
+    # type: (str, str, t.Callable[[list[str]], t.Any]) -> t.Optional[str]
     """Return the name of the package that lists a file, or None."""
     if manager == "rpm":
         result = run(["rpm", "-qf", "--qf", "%{NAME}\n", path])

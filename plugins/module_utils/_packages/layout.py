@@ -20,9 +20,9 @@ __metaclass__ = type
 import collections
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host import files, links
 from .._host.store import read_json, write_json
-from .._typing import Any, Dict, List  # noqa: F401
 
 LINK = "link"
 DIRECTORY = "directory"
@@ -65,14 +65,14 @@ class LinkGuard(object):
     """
 
     def __init__(self, manager, record, root=""):
-        # type: (Any, str, str) -> None
+        # type: (t.Any, str, str) -> None
         self._manager = manager
         self._record = record
         self._root = root
-        self._saved = {}  # type: Dict[str, Any]
+        self._saved = {}  # type: dict[str, t.Any]
 
     def save(self, names):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """Record and divert the operator's links at the paths of these packages."""
         self.restore()
         changes = self._links_to_keep(names)
@@ -90,9 +90,9 @@ class LinkGuard(object):
                 self._manager.divert(change.path)
 
     def _links_to_keep(self, names):
-        # type: (List[str]) -> List[Change]
+        # type: (list[str]) -> list[Change]
         """Return the links at the paths of these packages, and at those of a package that was removed before."""
-        changes = []  # type: List[Change]
+        changes = []  # type: list[Change]
         for name in names:
             changes += [change for change in self._manager.changed_paths(name) if is_kept(change, self._root)]
         for path, entry in read_json(self._record).items():
@@ -122,7 +122,7 @@ class LinkGuard(object):
             files.remove_file(self._record)
 
     def _restore_link(self, path, entry):
-        # type: (str, Dict[str, Any]) -> None
+        # type: (str, dict[str, t.Any]) -> None
         location = self._root + path
         was_diverted = self._manager.undivert(path)
         is_operators = was_diverted or self._differs_from_package(path, entry["packages"])
@@ -134,7 +134,7 @@ class LinkGuard(object):
         _recreate_link(location, entry, was_diverted)
 
     def _differs_from_package(self, path, names):
-        # type: (str, List[str]) -> bool
+        # type: (str, list[str]) -> bool
         for name in names:
             if any(change.path == path for change in self._manager.changed_paths(name)):
                 return True
@@ -142,14 +142,14 @@ class LinkGuard(object):
 
 
 def _describe(link):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return a link's target and owner, and whether it leads to a regular file."""
     status = os.lstat(link)
     return {"target": os.readlink(link), "uid": status.st_uid, "gid": status.st_gid, "to_file": os.path.isfile(link)}
 
 
 def _recreate_link(path, entry, was_diverted):
-    # type: (str, Dict[str, Any], bool) -> None
+    # type: (str, dict[str, t.Any], bool) -> None
     """Create the link atomically, even over an equal one: on a dpkg system its time marks it as the operator's."""
     directory = os.path.dirname(path)
     if entry["to_file"] and not os.path.exists(os.path.join(directory, entry["target"])):

@@ -23,12 +23,12 @@ import os
 import struct
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import procfs
 from .._host.command import run_command
 from .._host.files import close_on_exec
 from .._host.job import wait_until
-from .._typing import Any, Callable, Dict, Iterator, Sequence  # noqa: F401
 
 LIMIT = 300.0
 """Seconds to wait for another package manager."""
@@ -45,11 +45,11 @@ class PackageLock(object):
     """frontend stays locked throughout, and database except for our own commands. pid_files are only waited for."""
 
     def __init__(self, frontend="", database="", pid_files=()):
-        # type: (str, str, Sequence[str]) -> None
+        # type: (str, str, t.Sequence[str]) -> None
         self._frontend = frontend
         self._database = database
         self._pid_files = pid_files
-        self._descriptors = {}  # type: Dict[str, int]  # of the locks that are held, by path
+        self._descriptors = {}  # type: dict[str, int]  # of the locks that are held, by path
 
     def holder(self):
         # type: () -> str
@@ -71,7 +71,7 @@ class PackageLock(object):
         return ""
 
     def acquire(self, sleep=time.sleep):
-        # type: (Callable[[float], Any]) -> str
+        # type: (t.Callable[[float], t.Any]) -> str
         """Take the locks, and return the holder that had to be waited for, or "". Raises FleetError after LIMIT."""
         if self._try_acquire():
             return ""
@@ -80,12 +80,12 @@ class PackageLock(object):
         return holder
 
     def wait(self, sleep=time.sleep):
-        # type: (Callable[[float], Any]) -> None
+        # type: (t.Callable[[float], t.Any]) -> None
         """Wait like acquire(), but take nothing."""
         self._wait_until(lambda: not self.holder(), sleep)
 
     def _wait_until(self, condition, sleep):
-        # type: (Callable[[], bool], Callable[[float], Any]) -> None
+        # type: (t.Callable[[], bool], t.Callable[[float], t.Any]) -> None
         if wait_until(condition, LIMIT, sleep, PAUSE):
             return
         holder = self.holder() or "another process"
@@ -138,7 +138,7 @@ class PackageLock(object):
 
     @contextlib.contextmanager
     def lent(self):
-        # type: () -> Iterator[None]
+        # type: () -> t.Iterator[None]
         """Leave the database to a command of ours while the block runs."""
         was_held = bool(self._descriptors)
         if self._database in self._descriptors:
@@ -150,7 +150,7 @@ class PackageLock(object):
                 self.share()
 
     def hand_over(self, spawn, prepare, work):
-        # type: (Callable[[Callable[[], None]], None], Callable[[], None], Callable[[], None]) -> None
+        # type: (t.Callable[[t.Callable[[], None]], None], t.Callable[[], None], t.Callable[[], None]) -> None
         """Spawn a process that takes over the locks, prepares and works. Return when it has prepared, or has exited."""
         reader, writer = os.pipe()
         close_on_exec(reader)
@@ -180,14 +180,14 @@ def of_dpkg(directory="/var/lib/dpkg"):
 
 
 def of_rpm(run):
-    # type: (Callable[..., Any]) -> PackageLock
+    # type: (t.Callable[..., t.Any]) -> PackageLock
     """Return the lock of rpm and its frontends."""
     database = run(["rpm", "--eval", "%{?_rpmlock_path}"]).out.strip()
     return PackageLock(database=database, pid_files=RPM_FRONTENDS)
 
 
 def of_host(run=run_command):
-    # type: (Callable[..., Any]) -> PackageLock
+    # type: (t.Callable[..., t.Any]) -> PackageLock
     """Return the lock of the package manager that installed the system."""
     if run(["dpkg-query", "-W", "dpkg"]).rc == 0:
         return of_dpkg()

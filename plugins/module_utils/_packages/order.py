@@ -11,7 +11,7 @@ __metaclass__ = type
 import functools
 import re
 
-from .._typing import Any, List, Tuple  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 
 # How dpkg ranks the characters between numbers. A letter has its code, and any other character follows all letters.
 DPKG_TILDE = -1
@@ -55,7 +55,7 @@ def is_newer(first, second, manager):
 
 
 def newest_first(versions, manager):
-    # type: (List[str], str) -> List[str]
+    # type: (list[str], str) -> list[str]
     return sorted(versions, key=functools.partial(sort_key, manager=manager), reverse=True)
 
 
@@ -66,7 +66,7 @@ def without_epoch(version):
 
 
 def sort_key(version, manager):
-    # type: (str, str) -> Any
+    # type: (str, str) -> t.Any
     """Return the key of EPOCH:VERSION-REVISION, in which epoch and revision are optional."""
     epoch, _colon, upstream = version.rpartition(":")
     revision = ""
@@ -77,7 +77,7 @@ def sort_key(version, manager):
 
 
 def _dpkg_key(text):
-    # type: (str) -> List[Tuple[List[int], int]]
+    # type: (str) -> list[tuple[list[int], int]]
     """Return the key of a version or revision by deb-version(7), in which text and numbers alternate."""
     key = []
     # An empty text equals "0".
@@ -99,9 +99,9 @@ def _dpkg_rank(character):
 
 
 def _rpm_key(text):
-    # type: (str) -> List[Tuple[int, Any]]
+    # type: (str) -> list[tuple[int, t.Any]]
     """Return the key of a version or release by rpm-version(7), in which separators do not count."""
-    key = []  # type: List[Tuple[int, Any]]
+    key = []  # type: list[tuple[int, t.Any]]
     for segment in re.findall(r"[0-9]+|[A-Za-z]+|[~^]", text):
         if segment == "~":
             key.append((RPM_TILDE, 0))

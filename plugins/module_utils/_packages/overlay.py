@@ -15,18 +15,18 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs
-from .._typing import Any, Dict, List, Set  # noqa: F401
 
 METACOPY = "/sys/module/overlay/parameters/metacopy"
 """The kernel's default for the mount option of that name."""
 
 
 def shortages(directories, mounts=procfs.MOUNT_TABLE):
-    # type: (List[str], str) -> List[Dict[str, Any]]
+    # type: (list[str], str) -> list[dict[str, t.Any]]
     """Return each overlay that has less free space than the files of these directories take up in its lower layers."""
     mount_by_point = {mount.point: mount for mount in procfs.mount_entries(mounts)}
-    directories_by_point = {}  # type: Dict[str, List[str]]
+    directories_by_point = {}  # type: dict[str, list[str]]
     for directory in {os.path.realpath(path) for path in directories if os.path.isdir(path)}:
         with_slash = os.path.join(directory, "")
         points_above = [point for point in mount_by_point if with_slash.startswith(os.path.join(point, ""))]
@@ -45,7 +45,7 @@ def shortages(directories, mounts=procfs.MOUNT_TABLE):
 
 
 def _describe(mount, directories):
-    # type: (procfs.Mount, List[str]) -> Dict[str, Any]
+    # type: (procfs.Mount, list[str]) -> dict[str, t.Any]
     """Return an overlay's path, the bytes that are needed and free, and whether the former are exact."""
     options = {}
     for option in mount.options:
@@ -65,7 +65,7 @@ def _describe(mount, directories):
 
 
 def _files_below(directories):
-    # type: (List[str]) -> Set[str]
+    # type: (list[str]) -> set[str]
     """Return each file once, even if the directories are nested."""
     paths = set()
     for top in directories:

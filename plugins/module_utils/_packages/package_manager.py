@@ -12,9 +12,9 @@ import collections
 import contextlib
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host.command import run_command
-from .._typing import Any, Callable, Iterable, Iterator, List  # noqa: F401
 from .layout import Change, LinkGuard  # noqa: F401 (read by type comments)
 from .lock import LIMIT, PackageLock
 
@@ -53,7 +53,7 @@ class PackageManager(object):
     program = ""
 
     def __init__(self, install, sleep, run=run_command):
-        # type: (Callable[[List[str]], Any], Callable[[float], Any], Callable[..., Any]) -> None
+        # type: (t.Callable[[list[str]], t.Any], t.Callable[[float], t.Any], t.Callable[..., t.Any]) -> None
         self._install = install
         self._sleep = sleep
         self._run = run
@@ -62,7 +62,7 @@ class PackageManager(object):
         self.links = LinkGuard(self, "")
 
     def changed_paths(self, name):
-        # type: (str) -> List[Change]
+        # type: (str) -> list[Change]
         """Return an installed package's paths whose type or link target was changed, except configuration files."""
         raise NotImplementedError
 
@@ -82,7 +82,7 @@ class PackageManager(object):
 
     @contextlib.contextmanager
     def _changing(self, names):
-        # type: (List[str]) -> Iterator[None]
+        # type: (list[str]) -> t.Iterator[None]
         """Keep the operator's links, and lend our lock, while the block installs or removes these packages."""
         self.links.save(names)
         try:
@@ -98,7 +98,7 @@ class PackageManager(object):
         raise NotImplementedError
 
     def _change(self, argv, verb, objects):
-        # type: (List[str], str, Iterable[str]) -> str
+        # type: (list[str], str, t.Iterable[str]) -> str
         """Run the package manager and return its output. Retries while its lock is held.
 
         verb and objects describe the command in an error.

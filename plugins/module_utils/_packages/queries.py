@@ -8,13 +8,13 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from .._typing import Any, Callable, Union  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from .deb.manager import Dpkg
 from .rpm.manager import Rpm
 
 
 def read_only_manager(is_rpm, run):
-    # type: (bool, Callable[..., Any]) -> Union[Dpkg, Rpm]
+    # type: (bool, t.Callable[..., t.Any]) -> t.Union[Dpkg, Rpm]
     """Return rpm or dpkg, without the means to install anything."""
     manager_class = Rpm if is_rpm else Dpkg
     return manager_class(install=None, sleep=None, run=run)  # type: ignore[arg-type]

@@ -11,14 +11,14 @@ __metaclass__ = type
 import shutil
 import tempfile
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from .._typing import Any, Dict  # noqa: F401
 from . import signing_keys, staging
 from .order import replaces, without_epoch
 
 
 def has_newer_revision(wanted, packages):
-    # type: (staging.Wanted, Any) -> bool
+    # type: (staging.Wanted, t.Any) -> bool
     """Return whether the repositories offer an update of the installed package within the wanted version.
 
     Raises ListingError if that is unknown.
@@ -36,7 +36,7 @@ def has_newer_revision(wanted, packages):
 
 
 def describe_candidate(wanted, packages):
-    # type: (staging.Wanted, Any) -> Dict[str, Any]
+    # type: (staging.Wanted, t.Any) -> dict[str, t.Any]
     """Return the metadata of a repository package in the format of fleet_package. Sizes are bytes.
 
     The package is downloaded to a temporary directory. Raises FleetError if it is unavailable or fails verification.
@@ -60,7 +60,7 @@ def describe_candidate(wanted, packages):
 
 
 def _general_remedy(packages):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return what to do about an unavailable package, beginning with a signing key if apt lacks one."""
     remedy = packages.refresh_advice + ", check that its sources hold the version, or give the package as a file"
     if packages.ending == ".deb":

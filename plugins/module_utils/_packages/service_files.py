@@ -20,10 +20,10 @@ import collections
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import service_info, unit_start
 from .._host.procfs import read_text
-from .._typing import Any, Callable, Dict, List, Set  # noqa: F401
 from .deb.conffiles import ListedFile, listed_files  # noqa: F401 (read by type comments)
 from .queries import read_only_manager
 
@@ -37,7 +37,7 @@ Reference = collections.namedtuple("Reference", ["file", "path"])
 
 
 def predict(package, manager, run):
-    # type: (Dict[str, Any], str, Callable[..., Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], str, t.Callable[..., t.Any]) -> dict[str, t.Any]
     """Return kept, dangling, overwritten and unrotated of node_install_info. package: its arguments."""
     name = package["name"]
     service = service_info.service(package["service"], service_info.init_system(run), [], run)
@@ -89,7 +89,7 @@ def predict(package, manager, run):
 
 
 def check_rollback(path, packages, name, service):
-    # type: (str, Any, str, str) -> List[str]
+    # type: (str, t.Any, str, str) -> list[str]
     """Return the edited start scripts that the package at path replaces. packages: Debs or Rpms.
 
     Raises FleetError if an edited service file uses a file that the package lacks.
@@ -109,7 +109,7 @@ def check_rollback(path, packages, name, service):
 
 
 def _lost_rotations(removed, new_files):
-    # type: (Set[str], List[str]) -> List[str]
+    # type: (set[str], list[str]) -> list[str]
     """Return the removed logrotate files, unless the new package has one. logrotate refuses two rules for one log."""
     if any(path.startswith(LOGROTATE) and not os.path.isdir(path) for path in new_files):
         return []
@@ -117,24 +117,24 @@ def _lost_rotations(removed, new_files):
 
 
 def _installed_files(name, is_rpm, run):
-    # type: (str, bool, Callable[..., Any]) -> List[ListedFile]
+    # type: (str, bool, t.Callable[..., t.Any]) -> list[ListedFile]
     """Return the files of an installed package, without its directories."""
     query = ["rpm", "-ql", name] if is_rpm else ["dpkg-query", "-L", name]
     return [file for file in listed_files(run(query).out) if not os.path.isdir(file.path)]
 
 
 def _paths_in_start_commands(service_name, run):
-    # type: (str, Callable[..., Any]) -> List[str]
-    paths = []  # type: List[str]
+    # type: (str, t.Callable[..., t.Any]) -> list[str]
+    paths = []  # type: list[str]
     for command in unit_start.start_commands(service_name, run):
         paths += PATH.findall(" ".join(command))
     return paths
 
 
 def _references_in(files):
-    # type: (List[str]) -> List[Reference]
+    # type: (list[str]) -> list[Reference]
     """Return the absolute paths that these units or scripts name outside comment lines."""
-    references = []  # type: List[Reference]
+    references = []  # type: list[Reference]
     for file in files:
         for line in read_text(file).splitlines():
             if not line.lstrip().startswith(("#", ";")):
@@ -143,7 +143,7 @@ def _references_in(files):
 
 
 def _names_log_file(files):
-    # type: (List[str]) -> bool
+    # type: (list[str]) -> bool
     return any("/var/log/" in reference.path for reference in _references_in(files))
 
 

@@ -15,7 +15,7 @@ import tempfile
 
 from ansible.module_utils.common.text.converters import to_native
 
-from .._typing import Any, Callable, List  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 
 APT_SETTINGS = """
 #clear APT::Update;
@@ -34,7 +34,7 @@ APT_ERROR = re.compile(
 
 
 def rpm_remedy(output, run):
-    # type: (str, Callable[[List[str]], Any]) -> str
+    # type: (str, t.Callable[[list[str]], t.Any]) -> str
     """Return the remedy if rpm's output reports a missing key, else ""."""
     missing_key = re.search(r"(\w+): NOKEY", output)
     if not missing_key:
@@ -51,7 +51,7 @@ def rpm_remedy(output, run):
 
 
 def apt_remedy(run):
-    # type: (Callable[[List[str]], Any]) -> str
+    # type: (t.Callable[[list[str]], t.Any]) -> str
     """Return the remedy if apt cannot refresh a repository for lack of a valid key, else ""."""
     errors = APT_ERROR.findall(_errors_of_trial_update(run))
     if not errors:
@@ -67,7 +67,7 @@ def apt_remedy(run):
 
 
 def _errors_of_trial_update(run):
-    # type: (Callable[[List[str]], Any]) -> str
+    # type: (t.Callable[[list[str]], t.Any]) -> str
     """Run apt-get update in a temporary directory, and return its error output. The node's lists stay as they are."""
     directory = tempfile.mkdtemp(prefix="dbfleet-")
     try:

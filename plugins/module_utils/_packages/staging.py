@@ -27,13 +27,13 @@ import re
 import shutil
 import tempfile
 
+from .. import _annotations as t  # noqa: F401
 from .. import _product_names, _release
 from .._errors import FleetError
 from .._host import lock, run_state
 from .._host.command import run_command, run_with_proxies
 from .._host.files import digest_of
 from .._host.store import read_json
-from .._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from . import installed
 from .archive import installation
 from .archive.rebuild import Archives
@@ -66,9 +66,9 @@ ANY_ARCH = ("all", "noarch")
 
 
 def wanted_here(name, version, arch=None, digest=None, run=None, binary=None):
-    # type: (str, str, Optional[str], Optional[str], Any, Optional[str]) -> Tuple[Any, Wanted]
+    # type: (str, str, t.Optional[str], t.Optional[str], t.Any, t.Optional[str]) -> tuple[t.Any, Wanted]
     """Return the node's package format and the requested package. binary selects an archive install."""
-    packages = None  # type: Any
+    packages = None  # type: t.Any
     if binary:
         packages = Archives(binary, run or run_command)
         arch = arch or installation.architecture(binary)
@@ -86,7 +86,7 @@ def wanted_here(name, version, arch=None, digest=None, run=None, binary=None):
 
 
 def unpack(path, directory, binary=None):
-    # type: (str, str, Optional[str]) -> None
+    # type: (str, str, t.Optional[str]) -> None
     """Unpack a package into a directory, replacing any leftovers of a killed run."""
     shutil.rmtree(directory, ignore_errors=True)
     os.mkdir(directory, 0o700)
@@ -99,7 +99,7 @@ def unpack(path, directory, binary=None):
 
 
 def obtain(sources, wanted, dest, packages, check_mode=False):
-    # type: (List[Any], Wanted, str, Any, bool) -> Dict[str, Any]
+    # type: (list[t.Any], Wanted, str, t.Any, bool) -> dict[str, t.Any]
     """Return the package staged in dest, fetching it from the first available source if necessary.
 
     Raises FleetError with the reason no-rollback-package and each source's error in tried.
@@ -114,7 +114,7 @@ def obtain(sources, wanted, dest, packages, check_mode=False):
         # It was rebuilt by an earlier version: rebuild it while that is still possible.
         sources = [source for source in sources if source.result == Installed.result]
 
-    errors = collections.OrderedDict()  # type: Dict[str, str]
+    errors = collections.OrderedDict()  # type: dict[str, str]
     for source in sources:
         try:
             record = source.locate(wanted, dest) if check_mode else take(source, wanted, dest, packages)
@@ -136,7 +136,7 @@ def obtain(sources, wanted, dest, packages, check_mode=False):
 
 
 def _reusable(sources, wanted, dest, packages):
-    # type: (List[Any], Wanted, str, Any) -> Optional[Dict[str, Any]]
+    # type: (list[t.Any], Wanted, str, t.Any) -> t.Optional[dict[str, t.Any]]
     """Return the record of an already staged package that can serve this request, if there is one."""
     requested_sources = [source.result for source in sources]
     # A rebuilt package has no published digest. It must not pass for a new revision of its version.
@@ -152,9 +152,9 @@ def _reusable(sources, wanted, dest, packages):
 
 
 def rebuild(name, dest, manager, records):
-    # type: (str, str, str, Any) -> Dict[str, Any]
+    # type: (str, str, str, t.Any) -> dict[str, t.Any]
     """Rebuild an installed package and stage it. manager: dpkg or rpm; records: its Conffiles."""
-    package_format = Rpms if manager == "rpm" else Debs  # type: Any
+    package_format = Rpms if manager == "rpm" else Debs  # type: t.Any
     packages = package_format(records.run, records.root)
     current = packages.installed(name)
     wanted = Wanted(name, current["version"], current["arch"], sha256=None, is_exact=True)
@@ -174,7 +174,7 @@ def _swap_is_unfinished(dest):
 
 
 def existing(dest, wanted, formats=(Debs, Rpms), takes_rebuilt=True):
-    # type: (str, Wanted, Any, bool) -> Optional[Dict[str, Any]]
+    # type: (str, Wanted, t.Any, bool) -> t.Optional[dict[str, t.Any]]
     """Return the record of the newest revision of the requested package that dest has intact, else None.
 
     takes_rebuilt: accept a rebuilt package although it does not have the requested digest.
@@ -189,7 +189,7 @@ def existing(dest, wanted, formats=(Debs, Rpms), takes_rebuilt=True):
 
 
 def _records_in(dest, formats):
-    # type: (str, Any) -> List[Dict[str, Any]]
+    # type: (str, t.Any) -> list[dict[str, t.Any]]
     """Return the readable records of the staged packages of these formats, each with its package's path."""
     records = []
     for package_format in formats:
@@ -201,13 +201,13 @@ def _records_in(dest, formats):
 
 
 def _version_key(record):
-    # type: (Dict[str, Any]) -> Any
+    # type: (dict[str, t.Any]) -> t.Any
     manager = "rpm" if record["path"].endswith(".rpm") else "dpkg"
     return sort_key(record["version"], manager)
 
 
 def for_rollback(wanted, dest, backup_id, packages):
-    # type: (Wanted, str, str, Any) -> Wanted
+    # type: (Wanted, str, str, t.Any) -> Wanted
     """Narrow a version to the revision that a change began with.
 
     That is the one in the change's backup once it has begun, and the installed one before that or after its rollback.
@@ -235,13 +235,13 @@ def as_staged(wanted, dest, revision):
 
 
 def as_installed(wanted, packages):
-    # type: (Wanted, Any) -> Wanted
+    # type: (Wanted, t.Any) -> Wanted
     """Narrow a version to the installed revision, if that belongs to it."""
     return _narrowed(wanted, [_installed_version(wanted.name, packages)])
 
 
 def _installed_version(name, packages):
-    # type: (str, Any) -> Optional[str]
+    # type: (str, t.Any) -> t.Optional[str]
     try:
         version = packages.installed(name)["version"]  # type: str
     except FleetError:
@@ -250,7 +250,7 @@ def _installed_version(name, packages):
 
 
 def _narrowed(wanted, candidates):
-    # type: (Wanted, List[Optional[str]]) -> Wanted
+    # type: (Wanted, list[t.Optional[str]]) -> Wanted
     """Return wanted with the first of these package versions that belongs to its version; else unchanged."""
     for version in candidates:
         if version and _is_wanted_version(version, wanted):
@@ -259,7 +259,7 @@ def _narrowed(wanted, candidates):
 
 
 def take(source, wanted, dest, packages):
-    # type: (Any, Wanted, str, Any) -> Dict[str, Any]
+    # type: (t.Any, Wanted, str, t.Any) -> dict[str, t.Any]
     """Fetch a package into dest, verify it and write its record beside it."""
     source.locate(wanted, dest)
     lock.private_dir(dest)
@@ -281,7 +281,7 @@ def take(source, wanted, dest, packages):
 
 
 def _write_record(path, record):
-    # type: (str, Dict[str, Any]) -> None
+    # type: (str, dict[str, t.Any]) -> None
     """Write a package's record, with the marks that those of earlier versions lack."""
     marked = dict(record)
     marked[KEEPS_EDITS] = True
@@ -295,7 +295,7 @@ def _write_record(path, record):
 
 
 def verify(path, wanted, packages, digest=None):
-    # type: (str, Wanted, Any, Optional[str]) -> Dict[str, Any]
+    # type: (str, Wanted, t.Any, t.Optional[str]) -> dict[str, t.Any]
     """Verify that a package file is the requested one and readable. Return name, version, arch, sha256 and size.
 
     digest: the file's, if the caller has just read it.
@@ -312,7 +312,7 @@ def verify(path, wanted, packages, digest=None):
 
 
 def require_digest(path, expected):
-    # type: (str, Optional[str]) -> str
+    # type: (str, t.Optional[str]) -> str
     """Return a file's SHA-256. Raise FleetError if it differs from expected, unless that is None."""
     digest = digest_of(path)
     if expected and digest != expected:
@@ -321,7 +321,7 @@ def require_digest(path, expected):
 
 
 def matches(record, wanted):
-    # type: (Dict[str, Any], Wanted) -> bool
+    # type: (dict[str, t.Any], Wanted) -> bool
     """Return whether name, version and arch are the requested ones."""
     is_wanted_version = _is_wanted_version(record["version"], wanted)
     if record["name"] != wanted.name or not is_wanted_version:
@@ -352,12 +352,12 @@ class File(object):
     name = result = "file"
 
     def __init__(self, path, packages):
-        # type: (Optional[str], Any) -> None
+        # type: (t.Optional[str], t.Any) -> None
         self.path = path
         self.packages = packages
 
     def locate(self, wanted, dest):
-        # type: (Wanted, str) -> Dict[str, Any]
+        # type: (Wanted, str) -> dict[str, t.Any]
         if not self.path or not os.path.isfile(self.path):
             raise FleetError("there is no file {0}".format(self.path or "named (path)"))
         digest = require_digest(self.path, wanted.sha256)
@@ -390,11 +390,11 @@ class Cache(File):
     name = result = "cache"
 
     def __init__(self, packages):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         super(Cache, self).__init__(None, packages)
 
     def locate(self, wanted, dest):
-        # type: (Wanted, str) -> Dict[str, Any]
+        # type: (Wanted, str) -> dict[str, t.Any]
         """Select the first cached file that is the requested package, for fetch(). Else raise the last one's error."""
         last_error = FleetError("no {0} {1} in {2}".format(wanted.name, wanted.version, self.packages.cache))
         for path in self.packages.cached(wanted.name):
@@ -416,11 +416,11 @@ class Repository(object):
     name = result = "repository"
 
     def __init__(self, packages):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self.packages = packages
 
     def locate(self, wanted, dest):
-        # type: (Wanted, str) -> Dict[str, Any]
+        # type: (Wanted, str) -> dict[str, t.Any]
         version = self._newest_revision(wanted)
         record = {"name": wanted.name, "version": version, "arch": wanted.arch, "sha256": wanted.sha256, "size": None}
         return _as_staged(record, self, dest)
@@ -453,11 +453,11 @@ class Installed(object):
     result = "rebuilt"
 
     def __init__(self, packages):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self.packages = packages
 
     def locate(self, wanted, dest):
-        # type: (Wanted, str) -> Dict[str, Any]
+        # type: (Wanted, str) -> dict[str, t.Any]
         current = self.packages.installed(wanted.name)
         version = current["version"]
         if not matches(current, wanted):
@@ -478,7 +478,7 @@ class Installed(object):
         return Fetched(package, digest_of(package))
 
     def _files(self, name):
-        # type: (str) -> List[Tuple[str, str]]
+        # type: (str) -> list[tuple[str, str]]
         """Return the package path and the disk path of each installed file."""
         files = list(self.packages.files(name))
         # dpkg treats a lost list of files as an empty one. A rollback to an empty package would remove the binaries.
@@ -488,13 +488,13 @@ class Installed(object):
 
 
 def _as_staged(record, source, dest):
-    # type: (Dict[str, Any], Any, str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Any, str) -> dict[str, t.Any]
     """Return a package's record with its source, and the path that it gets in dest."""
     return dict(record, source=source.result, path=os.path.join(dest, source.packages.file_name(record)))
 
 
 def compare(packed, files):
-    # type: (Dict[str, str], List[Tuple[str, str]]) -> None
+    # type: (dict[str, str], list[tuple[str, str]]) -> None
     """Raise FleetError unless a package holds exactly the regular ones of these files, byte for byte.
 
     packed: the digests of its files by path; files: the package path and the disk path of each file.
@@ -514,7 +514,7 @@ def _is_regular(path):
 
 
 def size_of(paths):
-    # type: (List[str]) -> int
+    # type: (list[str]) -> int
     """Return the bytes of the regular files among paths."""
     return sum(os.path.getsize(path) for path in paths if _is_regular(path))
 

@@ -14,6 +14,7 @@ __metaclass__ = type
 import copy
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.job import Job, patience_for
 from .._backup.location import RESTORE_JOB
 from .._backup.meter import Meter
@@ -28,7 +29,6 @@ from .._product_names import product_of
 from .._swap.journal import Store
 from .._swap.lease import Lease
 from .._swap.places import LOST_AND_FOUND
-from .._typing import Any, Callable, Dict, Mapping  # noqa: F401
 from . import choice, history, outlook, procedure, rebuild, relocation, restore, serving, states, undo, undo_choice
 from .host import Host  # noqa: F401
 from .moved_files import point_of
@@ -57,7 +57,7 @@ class Call(object):
     """options: those of node_restore. make_host(manifest, state_dir) returns a Host, and must import nothing."""
 
     def __init__(self, options, make_host):
-        # type: (Dict[str, Any], Callable[[Manifest, str], Host]) -> None
+        # type: (dict[str, t.Any], t.Callable[[Manifest, str], Host]) -> None
         self.options = options
         self.state_dir = os_path(options["state_dir"])
         self._make_host = make_host
@@ -95,7 +95,7 @@ class Call(object):
         return found
 
     def outlook(self, check_mode):
-        # type: (bool) -> Dict[str, Any]
+        # type: (bool) -> dict[str, t.Any]
         """Return the result of state=predicted or state=reviewed."""
         record = Record(self.state_dir)
         work = self._work_on(self._choose(record), record, Meter())
@@ -116,7 +116,7 @@ class Call(object):
         return not is_repeated and _is_restored(work, self._earlier(work))
 
     def follow(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the job's result, or its progress with finished=false."""
         patience = patience_for(self.options["reconnect_timeout"])
         job = Job(self.options["state_dir"], RESTORE_JOB, self.options["bandwidth"], patience)
@@ -224,7 +224,7 @@ def _undo_obstacle(work, found):
 
 def _unfinished(record):
     # type: (Record) -> Unfinished
-    marker = run_state.unfinished_restore(record.state_dir)  # type: Any
+    marker = run_state.unfinished_restore(record.state_dir)  # type: t.Any
     if not marker:
         return {}
     unfinished = marker  # type: Unfinished
@@ -247,7 +247,7 @@ def _describe(work, earlier):
         path_text(path) for path in paths + work.host.product.superseded_data() if os.path.lexists(path)
     ]
     current["has_rollback"] = history.has_rollback(record.state_dir, manifest)
-    own = {}  # type: Mapping[str, Any]
+    own = {}  # type: t.Mapping[str, t.Any]
     if record.is_about(work.backup):
         own = record.fields
     found = {

@@ -21,6 +21,7 @@ import re
 import ssl
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.contents import links_on
 from .._backup.manifest import FILES
 from .._backup.records import Manifest  # noqa: F401
@@ -31,7 +32,6 @@ from .._host.start_needs import key_pair_problems
 from .._host.undo_points import UNDO
 from .._runtime.layout import is_below
 from .._runtime.view import is_small_file
-from .._typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401
 from . import listing
 
 CERTIFICATE = re.compile(r"(?m)^-----BEGIN CERTIFICATE-----([^-]+)-----END")
@@ -55,8 +55,8 @@ class Certificates(object):
         self._replaced = [os_path(path) for path in manifest["configuration"]]
         self._supporting = [os_path(path) for path in manifest["supporting"]]
         self._links = {os_path(link): os_path(target) for link, target in manifest["links"].items()}
-        self._directories = set()  # type: Set[str]
-        self._texts = {}  # type: Dict[str, str]
+        self._directories = set()  # type: set[str]
+        self._texts = {}  # type: dict[str, str]
         entries = _walk(self._copies) if UNDO in manifest else listing.entries(directory)  # an undo has no list
         self._read(entries, [os_path(path) for path in manifest["data"].values()])
         self._pem_files = sorted(path for path, text in self._texts.items() if _is_pem(text))
@@ -69,7 +69,7 @@ class Certificates(object):
         self._sound = sound
 
     def _read(self, entries, data):
-        # type: (Iterator[Tuple[str, Dict[str, Any]]], List[str]) -> None
+        # type: (t.Iterator[tuple[str, dict[str, t.Any]]], list[str]) -> None
         for path, entry in entries:
             if not listing.is_covered(path, self._replaced + self._supporting) or listing.is_covered(path, data):
                 continue
@@ -81,9 +81,9 @@ class Certificates(object):
                 self._texts[path] = _text_of(self._copies + path)
 
     def _names(self, path):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the paths that led to a file, beginning with the one through the most links."""
-        found = [(path, ())]  # type: List[Tuple[str, Tuple[str, ...]]]
+        found = [(path, ())]  # type: list[tuple[str, tuple[str, ...]]]
         for name, followed in found:  # the list grows
             for link, target in sorted(self._links.items()):
                 destination = os.path.normpath(os.path.join(os.path.dirname(link), target))
@@ -104,7 +104,7 @@ class Certificates(object):
         return False
 
     def _pairs(self):
-        # type: () -> List[Pair]
+        # type: () -> list[Pair]
         in_use = [path for path in self._pem_files if self._is_in_use(path)]
         certificates = [path for path in in_use if CERTIFICATE.search(self._texts[path])]
         pairs = []
@@ -129,20 +129,20 @@ class Certificates(object):
         return not _has_expired(certificate) or _has_expired(self._copies + pair.certificate)
 
     def returning_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the backup's files that replace the present ones."""
         return sorted({path for pair in self._broken for path in pair})
 
     def returning_links(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the backup's links to those files."""
         names = [name for path in self.returning_files() for name in self._names(path)]
         return [link for link in sorted(self._links) if _leads_to(link, names)]
 
     def staying(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the present files, links and directories that stay within the replaced directories."""
-        paths = set()  # type: Set[str]
+        paths = set()  # type: set[str]
         for path in set(self._pem_files) - set(self.returning_files()):
             for name in self._names(path):
                 if _is_pem(_text_of(name)):
@@ -158,18 +158,18 @@ class Certificates(object):
         return path
 
     def renewed(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the names of the certificates that stay although they differ from the backup's."""
         paths = {pair.certificate for pair in self._sound}
         return sorted(self._names(path)[0] for path in paths if _text_of(self._present(path)) != self._texts[path])
 
     def replaced(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the names of the certificates that return with their keys, in place of unusable ones."""
         return sorted({self._names(pair.certificate)[0] for pair in self._broken})
 
     def expiries(self):
-        # type: () -> Dict[str, float]
+        # type: () -> dict[str, float]
         """Return the Unix time at which each certificate of the restored server expires, or UNKNOWN, by its name."""
         files = {pair.certificate: self._present(pair.certificate) for pair in self._sound}
         files.update((pair.certificate, self._copies + pair.certificate) for pair in self._broken)
@@ -177,7 +177,7 @@ class Certificates(object):
 
 
 def _walk(copies):
-    # type: (str) -> Iterator[Tuple[str, Dict[str, Any]]]
+    # type: (str) -> t.Iterator[tuple[str, dict[str, t.Any]]]
     """Yield what listing.entries() would for the copies in a directory."""
     for parent, directories, names in os.walk(copies):
         for name in directories + names:
@@ -190,7 +190,7 @@ def _walk(copies):
 
 
 def _leads_to(top, paths):
-    # type: (str, List[str]) -> bool
+    # type: (str, list[str]) -> bool
     return any(is_below(path, top) for path in paths)
 
 
@@ -232,7 +232,7 @@ def _has_expired(path):
 
 
 def hosts_of(path):
-    # type: (str) -> Set[str]
+    # type: (str) -> set[str]
     """Return the names and addresses for which a file's first certificate is issued, each name also without its domain."""
     text = _decoded(path)
     names = {name.lower() for name in NAME.findall(text)}

@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._backup import damage, location, manifest, order
 from .._backup.job import bounded
 from .._backup.machine import has_hostname
@@ -19,7 +20,6 @@ from .._errors import FleetError, name_list
 from .._host import run_state
 from .._host.paths import os_path, path_text
 from .._product_names import AMBIGUOUS, concerns, how_to_choose, labels, product_of
-from .._typing import Any, Dict, List, Optional  # noqa: F401
 from . import relocation
 from .losses import FIND_LOSSES
 from .record import Record  # noqa: F401
@@ -28,7 +28,7 @@ from .states import PREPARED, STARTED
 
 
 def choose(options, record):
-    # type: (Dict[str, Any], Record) -> Backup
+    # type: (dict[str, t.Any], Record) -> Backup
     """Return the backup, and let the record select its product."""
     if options.get("product"):
         record.select(options["product"])
@@ -39,7 +39,7 @@ def choose(options, record):
 
 
 def _find(options, record):
-    # type: (Dict[str, Any], Record) -> Backup
+    # type: (dict[str, t.Any], Record) -> Backup
     """A backup that is already on the node needs no storage, which may hang or be gone."""
     unfinished = run_state.unfinished_restore(record.state_dir) or {}
     name = options["name"] or unfinished.get("name")
@@ -71,7 +71,7 @@ def _find(options, record):
 
 
 def _read(directory, host, name, product):
-    # type: (str, str, Optional[str], Optional[str]) -> Backup
+    # type: (str, str, t.Optional[str], t.Optional[str]) -> Backup
     location.require_mounted(directory)
     location.require_directory(directory)
     paths = {found: location.path_of(directory, host, found) for found in location.backups(directory, host)}
@@ -86,7 +86,7 @@ def _read(directory, host, name, product):
 
 
 def _pick(directory, host, paths, name, product):
-    # type: (str, str, Dict[str, str], Optional[str], Optional[str]) -> Backup
+    # type: (str, str, dict[str, str], t.Optional[str], t.Optional[str]) -> Backup
     """paths: those of the host's backups, by name."""
     heads = {found: manifest.peek(os_path(path)) for found, path in paths.items()}  # {} if unfinished or damaged
     products = {found: product_of(head.get("product")) for found, head in heads.items()}
@@ -143,7 +143,7 @@ def _newer_own_backup(directory, host, chosen):
 
 
 def _damaged(directory, host, names, chosen):
-    # type: (str, str, List[str], damage.Stored) -> Dict[str, List[str]]
+    # type: (str, str, list[str], damage.Stored) -> dict[str, list[str]]
     """Return why any of these backups is not whole, by its name."""
     finished = damage.finished(directory, host, any_machine=True)
     backups = [stored for stored in finished if os.path.basename(stored.path) in names]
@@ -153,7 +153,7 @@ def _damaged(directory, host, names, chosen):
 
 
 def _require_one_product(products, name, requested, host_directory):
-    # type: (Dict[str, str], Optional[str], Optional[str], str) -> str
+    # type: (dict[str, str], t.Optional[str], t.Optional[str], str) -> str
     """Return the product to restore, or "" if no backup shows one. products: that of each backup, by its name."""
     if name and products.get(name):
         candidates = {products[name]}

@@ -16,6 +16,7 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.contents import followed, outermost
 from .._backup.manifest import FILES
 from .._host import files, links
@@ -23,7 +24,6 @@ from .._host.paths import list_dir, os_path, path_text
 from .._host.store import make_dir
 from .._packages.package_manager import LEFT_BESIDE
 from .._runtime.layout import is_below
-from .._typing import Any, Dict, List, Tuple  # noqa: F401
 from . import listing
 from .certificates import Certificates
 from .host import Host  # noqa: F401
@@ -80,7 +80,7 @@ class Configuration(object):
         fields["kept_links"] = [link for link in self._supporting_links() if link not in certificates.returning_links()]
 
     def _supporting_links(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the backup's links that lead neither to the data, nor to the configuration or the service's files."""
         data = [os_path(path) for path in self._record.fields["manifest"]["data"].values()]
         definition = [path for path in self._supporting if self._host.defines_service(path)]
@@ -174,7 +174,7 @@ class Configuration(object):
 
 
 def _renumber(path, entry, owner):
-    # type: (str, Dict[str, Any], Tuple[int, int]) -> None
+    # type: (str, dict[str, t.Any], tuple[int, int]) -> None
     """Give a path to the present numbers of its entry's user and group, if it has the former ones."""
     former = (entry["uid"], entry["gid"])
     if owner == former or not os.path.exists(path):

@@ -17,6 +17,7 @@ __metaclass__ = type
 import contextlib
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._backup import manifest as manifests
 from .._backup.contents import followed
 from .._backup.records import Manifest  # noqa: F401
@@ -44,7 +45,6 @@ from .._swap.control import SELINUX
 from .._swap.journal import Store
 from .._swap.node import node_from
 from .._swap.places import free_suffix
-from .._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from . import listing
 from .host import Host, swap_options
 from .moved_files import link_or_copy
@@ -61,7 +61,7 @@ EDITS = "edited-in-container"
 
 
 def _definitions_locked():
-    # type: () -> Any
+    # type: () -> t.Any
     """Return a lock among the host's restores. One must not rely on a shared file that another has only lent."""
     directory = os.path.join(view.DIRECTORY, ".restores")  # no container can have this name
     make_dir(directory)
@@ -74,7 +74,7 @@ class _Packages(object):
     def __init__(self):
         # type: () -> None
         self.lock = PackageLock()
-        self.definition = None  # type: Any
+        self.definition = None  # type: t.Any
 
     def pin(self):
         # type: () -> None
@@ -89,11 +89,11 @@ class _NextContainer(VariablePlace):
         self._path = os.path.join(workspace, MODEL)
 
     def pending(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         return variables(read_json(self._path)["container"])
 
     def give(self, variables, record):
-        # type: (Dict[str, str], Record) -> None
+        # type: (dict[str, str], Record) -> None
         model = read_json(self._path)
         merged = dict(self.pending(), **variables)
         model["container"]["Config"]["Env"] = [name + "=" + value for name, value in sorted(merged.items())]
@@ -115,7 +115,7 @@ class ContainerHost(Host):
         self._workspace = Record(state_dir).workspace
 
         log = Store(state_dir, "").log
-        packages = _Packages()  # type: Any
+        packages = _Packages()  # type: t.Any
         service_class = UnitService if self._unit else EngineService
         name = self._unit or "container-" + self.container.name
         service = service_class(name, self.container, packages, log, prepare=lambda: lambda: None)
@@ -132,7 +132,7 @@ class ContainerHost(Host):
         return self._package_in(directory)[: -len(images.ARCHIVE)]
 
     def _missing_files(self, directory):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         return [path for path in container_description(directory)["files"] if not os.path.exists(path)]
 
     # Inspection
@@ -157,7 +157,7 @@ class ContainerHost(Host):
         }
 
     def observe(self, directories):
-        # type: (List[str]) -> Installation
+        # type: (list[str]) -> Installation
         self.prepare(self._workspace)  # the copying may have been long ago
         parents = [path for path, _entry in self._directories_above_data()]
         owners = [dict(files.ownership(path), below=False) for path in parents + directories if os.path.isdir(path)]
@@ -171,7 +171,7 @@ class ContainerHost(Host):
         return former
 
     def _directories_above_data(self):
-        # type: () -> Iterator[Tuple[str, Dict[str, Any]]]
+        # type: () -> t.Iterator[tuple[str, dict[str, t.Any]]]
         """Yield those within the mounts, which an upgrade may have given to another user."""
         for path, entry in listing.entries(self._workspace):
             if self.container.layout.mount_of(path) and any(is_below(os.path.dirname(top), path) for top in self._data):
@@ -191,20 +191,20 @@ class ContainerHost(Host):
         return found
 
     def place_for_variables(self, backup):
-        # type: (str) -> Optional[VariablePlace]
+        # type: (str) -> t.Optional[VariablePlace]
         if container_description(backup)["files"]:
             return None
         return _NextContainer(self._workspace)
 
     def untouched_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         definition = [
             followed(path, self.manifest["links"]) for path in container_description(self._workspace)["files"]
         ]
         return self.start_bar.files() + definition + [view.DIRECTORY]
 
     def added_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return []
 
     def defines_service(self, path):
@@ -213,12 +213,12 @@ class ContainerHost(Host):
         return os.path.isdir(path) and not os.listdir(path)
 
     def owner_of(self, entry):
-        # type: (Dict[str, Any]) -> Tuple[int, int]
+        # type: (dict[str, t.Any]) -> tuple[int, int]
         """Return the numbers. The host's names mean nothing in an image."""
         return entry["uid"], entry["gid"]
 
     def base_of(self, place, works_inside):
-        # type: (Any, bool) -> str
+        # type: (t.Any, bool) -> str
         """Return a base outside the mount: a volume is removed as a whole, and entry points change the owners in it."""
         mount = self.container.layout.mount_of(place.live)
         if not mount:
@@ -270,7 +270,7 @@ class ContainerHost(Host):
             raise recreation.refusal(problem, remedy)
 
     def save_volatile_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         copies = os.path.join(self._workspace, EDITS)
         if not os.path.isdir(copies):
             return []
@@ -286,7 +286,7 @@ class ContainerHost(Host):
         recreation.provide_volumes(self.engine, container_description(self._workspace))
 
     def _require_replaceable(self, model):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         if self._bound and self._bound["name"] != self.container.name:
             raise shared_state(self.state_dir, self._bound)
         recreation.require_replaceable(self.container, model, self._data)
@@ -308,7 +308,7 @@ class ContainerHost(Host):
 
     @contextlib.contextmanager
     def _lent_files(self):
-        # type: () -> Iterator[None]
+        # type: () -> t.Iterator[None]
         """Put the missing files back for a check. If they stayed, the old image could start on the current data."""
         created = self._put_back_files()
         try:
@@ -319,7 +319,7 @@ class ContainerHost(Host):
             self.node.service.reload()
 
     def _put_back_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Create the definition's missing files and the links to them, and return their paths."""
         created = []
         for path in self._missing_files(self._workspace):
@@ -338,7 +338,7 @@ class ContainerHost(Host):
         return created
 
     def keep_package(self, former, workspace, note):
-        # type: (Installation, str, Callable[[str], None]) -> str
+        # type: (Installation, str, t.Callable[[str], None]) -> str
         """Return the archive of the present image, or else its id. For a return, the placeholder keeps it on the node."""
         image = self.container.described().image
         if UNDO in self.manifest:
@@ -383,11 +383,11 @@ class ContainerHost(Host):
     # From the stop on
 
     def _set_model(self, model):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         write_json(os.path.join(self._workspace, MODEL), model, durable=True)
 
     def stop(self, served_until=lambda _moment: None):
-        # type: (Callable[[float], None]) -> None
+        # type: (t.Callable[[float], None]) -> None
         self.node.packages.definition = Plain(self.container, {}, [])  # any container stops like a plain one
         self.control.hooks = self.product.stop_hooks()
         if self._unit or self.container.server():
@@ -421,7 +421,7 @@ class ContainerHost(Host):
         self._set_model(dict(former["model"], references=[container_description(self._workspace)["reference"]]))
 
     def notes(self, aside):
-        # type: (List[str]) -> Iterator[str]
+        # type: (list[str]) -> t.Iterator[str]
         missing = self._missing_files(self._workspace)
         if missing:
             yield "{0} came from the backup, with any other services as they were then".format(name_list(missing))
@@ -477,7 +477,7 @@ class ContainerHost(Host):
         super(ContainerHost, self).resume(former)
 
     def start(self, probe, paths, on_progress):
-        # type: (Any, List[str], Callable[[], None]) -> float
+        # type: (t.Any, list[str], t.Callable[[], None]) -> float
         self.node.packages.definition = Plain(self.container, {}, [])
         if not self.node.service.state().running:
             self._define()

@@ -18,7 +18,6 @@ __metaclass__ = type
 from .._errors import FleetError, name_list, problem_of
 from .._host import procfs
 from .._host.paths import os_path
-from .._typing import List  # noqa: F401
 from .procedure import Work  # noqa: F401
 from .products.product import Hold  # noqa: F401
 from .records import Holding, Sending  # noqa: F401
@@ -98,7 +97,7 @@ def verify_hold(work):
 
 
 def _require_no_gaps(gaps):
-    # type: (List[str]) -> None
+    # type: (list[str]) -> None
     if gaps:
         remedy = "remove the setting that overrides the hold from the service's files or its start script"
         raise FleetError("Not held: " + name_list(gaps), remedy=remedy)

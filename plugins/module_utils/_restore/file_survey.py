@@ -18,7 +18,6 @@ from .._backup.records import Manifest  # noqa: F401
 from .._backup.verify import verify_listing
 from .._host.paths import os_path, path_text
 from .._product_names import product_of
-from .._typing import List  # noqa: F401
 from . import listing, old_settings
 from .certificates import UNKNOWN, Certificates
 from .records import Files  # noqa: F401
@@ -48,7 +47,7 @@ def survey_files(backup, manifest):
 
 
 def missing_users(backup, manifest):
-    # type: (str, Manifest) -> List[str]
+    # type: (str, Manifest) -> list[str]
     """Return the owners of the data that another machine lacks, and that the package does not create."""
     server = manifest["server"]
     if server.get("container") or manifest.get(MACHINE, {}).get("is_original"):

@@ -15,6 +15,7 @@ __metaclass__ = type
 import os
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.records import Manifest  # noqa: F401
 from .._cleanup import leftovers, ownership
 from .._host import change_record, files, journal, latest, run_state
@@ -22,7 +23,6 @@ from .._host.copies import CLEANED
 from .._host.paths import path_text
 from .._host.store import read_json, write_json
 from .._product_names import concerns, product_of
-from .._typing import Any, Dict, List  # noqa: F401
 from .products.product import Product  # noqa: F401
 from .record import Record  # noqa: F401
 
@@ -30,7 +30,7 @@ HANDBACK = "handback.json"
 
 
 def announce_leftovers(state_dir, manifest, bases):
-    # type: (str, Manifest, List[str]) -> None
+    # type: (str, Manifest, list[str]) -> None
     """Tell cleanup beside which paths to look."""
     path = os.path.join(state_dir, leftovers.RECORD)
     record = read_json(path)
@@ -88,13 +88,13 @@ def log(record, detail, counts_as_restored=False):
 
 
 def restores(state_dir, manifest):
-    # type: (str, Manifest) -> List[Dict[str, Any]]
+    # type: (str, Manifest) -> list[dict[str, t.Any]]
     """Return the journal's entries of the finished restores, undos and rebuilds of a backup's product, after 0.7.0."""
     entries = journal.entries_of(state_dir, product_of(manifest["product"]))
     return [entry for entry in entries if entry["phase"] == "restore" and "began" in entry["data"]]
 
 
 def restores_of(state_dir, manifest):
-    # type: (str, Manifest) -> List[Dict[str, Any]]
+    # type: (str, Manifest) -> list[dict[str, t.Any]]
     """Return the entries of one backup's restores, without drills."""
     return [entry for entry in restores(state_dir, manifest) if entry["data"].get("backup") == manifest["sha256"]]

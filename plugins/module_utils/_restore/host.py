@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.manifest import PACKAGE
 from .._backup.records import Manifest  # noqa: F401
 from .._errors import FleetError, problem_of
@@ -27,7 +28,6 @@ from .._swap.node import node_from
 from .._swap.request import Node  # noqa: F401
 from .._swap.service_state import is_persistent, ownerships, restore_enablement
 from .._swap.starting import Starting
-from .._typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401
 from . import listing, obstacles
 from .moved_files import link_or_copy
 from .products.product import Product
@@ -49,7 +49,7 @@ REQUEST_SECONDS = 30
 
 
 def swap_options(manifest, state_dir):
-    # type: (Manifest, str) -> Dict[str, Any]
+    # type: (Manifest, str) -> dict[str, t.Any]
     """Return the options of node_swap from which node_from() builds the access to a backup's server."""
     if not manifest["package"]:
         raise FleetError(
@@ -82,7 +82,7 @@ class Host(object):
         self._package = manifest["server"]["package"]
         self._binary = manifest["server"].get("binary")
         self._drop_ins = service.DROP_INS.format("/etc", service.unit_name(node.service.name))
-        self._owners = {}  # type: Dict[Tuple[int, int], Tuple[int, int]]
+        self._owners = {}  # type: dict[tuple[int, int], tuple[int, int]]
         self.start_bar = UnitBar(self._drop_ins)  # type: Bar
         if isinstance(node.service, service.Sysv):
             self.start_bar = ScriptBar("/etc/init.d/" + node.service.name)
@@ -90,7 +90,7 @@ class Host(object):
     # Inspection
 
     def _rivals(self, name):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the packages that must go before one is installed."""
         if self._binary:
             return []
@@ -117,7 +117,7 @@ class Host(object):
         }
 
     def process(self):
-        # type: () -> List[int]
+        # type: () -> list[int]
         """Return what identifies the server's process, or [] if there is none."""
         process = self.control.server_process(self.node.service.state())
         if not process:
@@ -125,7 +125,7 @@ class Host(object):
         return [process.pid, process.ticks]
 
     def observe(self, directories):
-        # type: (List[str]) -> Installation
+        # type: (list[str]) -> Installation
         """Return current(), and what package scripts overwrite. directories: those of the data."""
         former = self.current()
         former.update({"answers": self.product.answers(), "enabled": None, "runtime": [], "owners": [], "logs": []})
@@ -145,7 +145,7 @@ class Host(object):
         return ServerFiles(self.manifest, self.service_files() + self.added_files())
 
     def place_for_variables(self, backup):
-        # type: (str) -> Optional[VariablePlace]
+        # type: (str) -> t.Optional[VariablePlace]
         if isinstance(self.node.service, service.Sysv):
             return None
         return OfUnit(self._drop_ins)
@@ -156,32 +156,32 @@ class Host(object):
         OfUnit(self._drop_ins).tidy()
 
     def save_volatile_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Save the files that stop() destroys, and return the directories with the copies."""
         return []
 
     def service_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the files that define the service now."""
         return [os.path.realpath(path) for path in self.node.service.files() if is_persistent(path)]
 
     def untouched_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the paths that the restore of the configuration must leave alone."""
         return list(self.start_bar.files())
 
     def base_of(self, place, works_inside):
-        # type: (Any, bool) -> str
+        # type: (t.Any, bool) -> str
         """Return a place's BASE (see survey.py)."""
         return str(place.base)
 
     def notes(self, aside):
-        # type: (List[str]) -> Iterable[str]
+        # type: (list[str]) -> t.Iterable[str]
         """Return further messages for the user, once these paths have the former files."""
         return []
 
     def added_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the files that go unless the backup has them. A later drop-in could lead the server to other data."""
         names = [
             name for name in list_dir(self._drop_ins) if name.endswith(".conf") and name != service.TIMEOUT_DROP_IN
@@ -207,7 +207,7 @@ class Host(object):
         return bool(name) and os.path.isfile(path) and self.node.packages.brought(name, path)
 
     def owner_of(self, entry):
-        # type: (Dict[str, Any]) -> Tuple[int, int]
+        # type: (dict[str, t.Any]) -> tuple[int, int]
         """Return the current uid and gid of an entry's owner. A reinstalled package may have chosen others."""
         numbers = (entry["uid"], entry["gid"])
         if numbers not in self._owners:
@@ -232,7 +232,7 @@ class Host(object):
         self.require_installable(workspace)
 
     def keep_package(self, former, workspace, note):
-        # type: (Installation, str, Callable[[str], None]) -> str
+        # type: (Installation, str, t.Callable[[str], None]) -> str
         """Return the path of the installed version's package, for a return or an undo, or "" if there is none."""
         if self._is_backups_package(former):
             return self._package_in(workspace)
@@ -336,7 +336,7 @@ class Host(object):
     # The service
 
     def stop(self, served_until=lambda _moment: None):
-        # type: (Callable[[float], None]) -> None
+        # type: (t.Callable[[float], None]) -> None
         """Stop the server, whatever its state, and keep it from starting until start(). served_until: see Control."""
         self.control.hooks = self.product.stop_hooks()
         self.control.stop(served_until=served_until)
@@ -352,7 +352,7 @@ class Host(object):
             self.control.start()
 
     def start(self, probe, paths, on_progress):
-        # type: (Any, List[str], Callable[[], None]) -> float
+        # type: (t.Any, list[str], t.Callable[[], None]) -> float
         """Start the server unless it runs, require that it stays up, and return when it first responded.
 
         paths: those that were replaced.
@@ -377,7 +377,7 @@ class Host(object):
         return float(responded_at)
 
     def send(self, method, path, **request):
-        # type: (str, str, Any) -> Any
+        # type: (str, str, t.Any) -> t.Any
         probe = self.node.probe
         return raw_request.send_through(lambda: probe.connection(REQUEST_SECONDS), probe.url, method, path, **request)
 

@@ -13,16 +13,16 @@ import os
 import pwd
 import stat
 
+from .. import _annotations as t  # noqa: F401
 from .._backup import manifest
 from .._host import files, links
 from .._host.paths import os_path, status
 from .._runtime.layout import is_below
 from .._swap.places import Place  # noqa: F401
-from .._typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401
 
 
 def entries(directory):
-    # type: (str) -> Iterator[Tuple[str, Dict[str, Any]]]
+    # type: (str) -> t.Iterator[tuple[str, dict[str, t.Any]]]
     """Yield each entry of files/ with its path on the host. directory: the backup, or a copy of its list."""
     for entry in manifest.entries(directory):
         if is_below(entry["path"], manifest.FILES):
@@ -30,7 +30,7 @@ def entries(directory):
 
 
 def entries_of(directory, place):
-    # type: (str, Place) -> Iterator[Tuple[str, Dict[str, Any]]]
+    # type: (str, Place) -> t.Iterator[tuple[str, dict[str, t.Any]]]
     """Yield the entries of a place, each with its live path."""
     for path, entry in entries(directory):
         live = place.live_path(path)
@@ -39,14 +39,14 @@ def entries_of(directory, place):
 
 
 def is_present(path, entry):
-    # type: (str, Dict[str, Any]) -> bool
+    # type: (str, dict[str, t.Any]) -> bool
     """Return whether a path exists, and has the size of its entry."""
     info = status(path, follow=False)
     return info is not None and entry.get("size") in (None, info.st_size)
 
 
 def first_missing(directory, places):
-    # type: (str, List[Place]) -> str
+    # type: (str, list[Place]) -> str
     """Return a file of the backup's data that is not in place, or ""."""
     for place in places:
         for live, entry in entries_of(directory, place):
@@ -66,7 +66,7 @@ def remove_unchanged(directory, place):
 
 
 def make_directories(directory, paths):
-    # type: (str, List[str]) -> None
+    # type: (str, list[str]) -> None
     """Create missing directories and their parents, as they were at the backup."""
     missing = [path for path in paths if not os.path.isdir(path)]
     if not missing:
@@ -80,7 +80,7 @@ def make_directories(directory, paths):
 
 
 def make_placeholders(directory, paths, owner_of):
-    # type: (str, List[str], Callable[[Dict[str, Any]], Tuple[int, int]]) -> None
+    # type: (str, list[str], t.Callable[[dict[str, t.Any]], tuple[int, int]]) -> None
     """Create the missing ones of these directories and empty files, and of their parents. Each appears with its owner."""
     missing = [path for path in paths if not os.path.lexists(path)]
     if not missing:
@@ -98,19 +98,19 @@ def make_placeholders(directory, paths, owner_of):
 
 
 def is_covered(path, tops):
-    # type: (str, List[str]) -> bool
+    # type: (str, list[str]) -> bool
     return any(is_below(path, top) for top in tops)
 
 
 def owner_of(entry):
-    # type: (Dict[str, Any]) -> Tuple[int, int]
+    # type: (dict[str, t.Any]) -> tuple[int, int]
     """Return the uid and gid that an entry's owner has on this machine."""
     uid = _number(entry["user"], entry["uid"], pwd.getpwnam, pwd.getpwuid)
     return uid, _number(entry["group"], entry["gid"], grp.getgrnam, grp.getgrgid)
 
 
 def _number(name, former, by_name, by_number):
-    # type: (str, int, Callable[[str], Any], Callable[[int], Any]) -> int
+    # type: (str, int, t.Callable[[str], t.Any], t.Callable[[int], t.Any]) -> int
     if not name:
         return former
     if exists(by_name, name):
@@ -121,7 +121,7 @@ def _number(name, former, by_name, by_number):
 
 
 def exists(look_up, key):
-    # type: (Callable[[Any], Any], Any) -> bool
+    # type: (t.Callable[[t.Any], t.Any], t.Any) -> bool
     try:
         look_up(key)
     except KeyError:
@@ -130,7 +130,7 @@ def exists(look_up, key):
 
 
 def give(path, owner, mode):
-    # type: (str, Tuple[int, int], int) -> None
+    # type: (str, tuple[int, int], int) -> None
     """Set the owner and the mode of a path, unless it has them. A link has only an owner."""
     info = os.lstat(path)
     if (info.st_uid, info.st_gid) == owner and stat.S_IMODE(info.st_mode) == mode:

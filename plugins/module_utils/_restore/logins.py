@@ -19,7 +19,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from .._typing import Any, Dict, List, Optional, Sequence  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from .records import Login, ServerState  # noqa: F401
 
 ADMINISTRATOR = "administrator"
@@ -48,12 +48,12 @@ def label(kind, name):
 
 
 def add(logins, name, secret, rights=()):
-    # type: (Dict[str, Login], str, str, Sequence[str]) -> None
+    # type: (dict[str, Login], str, str, t.Sequence[str]) -> None
     logins[name] = {"name": name, "secret": secret, "rights": list(rights)}
 
 
 def digest(secret):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     return hashlib.sha256(to_bytes(secret)).hexdigest()
 
 
@@ -66,7 +66,7 @@ def stored_password(value):
 
 
 def _matches(secret, password):
-    # type: (str, str) -> Optional[bool]
+    # type: (str, str) -> t.Optional[bool]
     """Return whether a secret is that of a password, or None if that cannot be computed, as for InfluxDB's bcrypt."""
     if secret.startswith(_UNHASHED):
         return secret == _UNHASHED + digest(password)
@@ -87,7 +87,7 @@ def _matches(secret, password):
 
 
 def _format(secret):
-    # type: (str) -> List[Optional[str]]
+    # type: (str) -> list[t.Optional[str]]
     """Return how a secret was hashed. CouchDB 3.4 hashes a password again, with a new salt, if that is outdated."""
     derived = _PBKDF2.match(secret)
     if derived:
@@ -109,7 +109,7 @@ def will_be_rejected(restored, own):
 
 
 def opens(restored, former):
-    # type: (ServerState, Optional[ServerState]) -> bool
+    # type: (ServerState, t.Optional[ServerState]) -> bool
     """Return whether a restore admits anonymous clients to more. former: the state that it replaces, if there is one."""
     if not former:
         return False
@@ -117,13 +117,13 @@ def opens(restored, former):
 
 
 def differences(restored, former, own):
-    # type: (ServerState, Optional[ServerState], OwnLogin) -> Dict[str, List[str]]
+    # type: (ServerState, t.Optional[ServerState], OwnLogin) -> dict[str, list[str]]
     """Name the logins that a restore changes, by kind."""
     if not former or not (former["logins"] or former["policies"]):  # a wiped server
         return {}
     if former["product"] != restored["product"] or not restored["checks_logins"] or not former["checks_logins"]:
         return {}
-    names = collections.defaultdict(list)  # type: Dict[str, List[str]]
+    names = collections.defaultdict(list)  # type: dict[str, list[str]]
     names[LOST] = sorted(login["name"] for key, login in former["logins"].items() if key not in restored["logins"])
     for key, login in sorted(restored["logins"].items(), key=lambda item: item[1]["name"]):
         replaced = former["logins"].get(key)
@@ -142,7 +142,7 @@ def differences(restored, former, own):
 
 
 def _change_of_secret(restored, former, password):
-    # type: (str, str, Optional[str]) -> str
+    # type: (str, str, t.Optional[str]) -> str
     """Return CHANGED, REHASHED or "". password: the inventory's, if this is its login."""
     if restored == former:
         return ""
@@ -156,5 +156,5 @@ def _change_of_secret(restored, former, password):
 
 
 def _exceeds(rights, others):
-    # type: (List[str], List[str]) -> bool
+    # type: (list[str], list[str]) -> bool
     return ADMINISTRATOR not in others and bool(set(rights) - set(others))

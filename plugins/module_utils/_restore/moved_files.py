@@ -14,6 +14,7 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.records import Manifest  # noqa: F401
 from .._host import files, latest
 from .._host.paths import list_dir, os_path, path_text, status
@@ -21,7 +22,6 @@ from .._host.store import make_dir, read_json, write_json
 from .._host.undo_points import UNDO, Points
 from .._product_names import product_of
 from .._swap.places import Place  # noqa: F401
-from .._typing import Any, Dict, Iterator, List  # noqa: F401
 from .record import Record  # noqa: F401
 from .records import Installation  # noqa: F401
 
@@ -46,7 +46,7 @@ def keep_point(record):
 
 
 def point_of(manifest, record):
-    # type: (Manifest, Record) -> Dict[str, Any]
+    # type: (Manifest, Record) -> dict[str, t.Any]
     """Return the point to which an undo returns."""
     return Points(record.state_dir, product_of(manifest["product"])).stopped_at(manifest[UNDO]["time"])
 
@@ -55,7 +55,7 @@ class MovedFiles(object):
     """The files of a point. saved: the directory with its configuration."""
 
     def __init__(self, record, point):
-        # type: (Record, Dict[str, Any]) -> None
+        # type: (Record, dict[str, t.Any]) -> None
         self.point = point
         self.suffix = point["suffix"]  # type: str
         self.former = point["former"]  # type: Installation
@@ -71,7 +71,7 @@ class MovedFiles(object):
         return origin if path_text(origin) in self.point["aside"] else ""
 
     def links(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the paths at which the restore has put a link in the place of something else."""
         links = sorted(self.point["manifest"]["links"])
         return [os_path(link) for link in links if link + self.suffix in self.point["aside"]]
@@ -98,7 +98,7 @@ class MovedFiles(object):
         write_json(self._list, {"stopped_at": self.point["stopped_at"], "sizes": sizes}, durable=True)
 
     def _sizes(self, top, relative):
-        # type: (str, str) -> Iterator[Any]
+        # type: (str, str) -> t.Iterator[t.Any]
         """Yield the relative path and the size of each file and link."""
         path = _joined(top, relative)
         if files.is_directory(path) and path != self._own:

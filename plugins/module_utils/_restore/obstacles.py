@@ -11,13 +11,13 @@ __metaclass__ = type
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, name_list
 from .._host.paths import free_space
 from .._packages import installable
 from .._packages.deb.rebuild import Debs
 from .._packages.rpm.rebuild import Rpms
 from .._text import byte_size
-from .._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 
 CONFLICT = re.compile(r"(?:conflicts with|breaks) (\S+?)(?:-\d\S*)?(?: |$)")
 """A relation in the words of dpkg and rpm. Its group is the other package's name."""
@@ -25,7 +25,7 @@ DEPENDENCY = re.compile(r"depends on ([a-z0-9][a-z0-9+.-]*)")
 
 
 def refuse(path, binary, rivals, run):
-    # type: (str, Optional[str], List[str], Callable[..., Any]) -> None
+    # type: (str, t.Optional[str], list[str], t.Callable[..., t.Any]) -> None
     """Raise FleetError if there is an obstacle. binary: that of an archive. rivals: packages that are removed first."""
     if binary:
         package = {
@@ -33,9 +33,9 @@ def refuse(path, binary, rivals, run):
             "binary": binary,
             "files": [binary],
             "installed_size": os.path.getsize(path),
-        }  # type: Any
+        }  # type: t.Any
     else:
-        package_format = Rpms if path.endswith(Rpms.ending) else Debs  # type: Any
+        package_format = Rpms if path.endswith(Rpms.ending) else Debs  # type: t.Any
         described = package_format(run).describe(path)
         package = dict(described, version=described["package_version"], files=list(described["files"]))
 
@@ -57,7 +57,7 @@ def refuse(path, binary, rivals, run):
 
 
 def _remedy(survey):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     needed = [DEPENDENCY.match(unmet["relation"]) for unmet in survey["unmet"]]
     missing = [match.group(1) for match in needed if match]
     if missing and survey["manager"] == "dpkg":
@@ -66,7 +66,7 @@ def _remedy(survey):
 
 
 def _problems(survey, rivals):
-    # type: (Dict[str, Any], List[str]) -> Iterator[str]
+    # type: (dict[str, t.Any], list[str]) -> t.Iterator[str]
     for unmet in survey["unmet"]:
         conflict = CONFLICT.match(unmet["relation"])
         if not conflict or conflict.group(1) not in rivals:

@@ -16,6 +16,7 @@ import os
 import re
 import socket
 
+from .. import _annotations as t  # noqa: F401
 from .._backup import manifest as manifests
 from .._backup.records import Manifest  # noqa: F401
 from .._errors import FleetError, name_list
@@ -24,7 +25,6 @@ from .._host.procfs import read_text
 from .._http.addresses import split_address
 from .._runtime.engine import variables
 from .._runtime.view import is_small_file
-from .._typing import Any, Dict, Iterator, List, Sequence, Tuple  # noqa: F401
 from . import listing
 from .certificates import CERTIFICATE, hosts_of
 from .procedure import Work  # noqa: F401
@@ -45,7 +45,7 @@ CHANGE_ADDRESSES = "change each address to one of this machine"
 
 
 def survey(backup, manifest):
-    # type: (str, Manifest) -> List[OldSetting]
+    # type: (str, Manifest) -> list[OldSetting]
     """Return the place of each such setting in a backup, and the change without which the server cannot start, or "".
 
     Raises FleetError for one that could not be changed before the start.
@@ -53,7 +53,7 @@ def survey(backup, manifest):
     if not _has_moved(manifest):
         return []
     root = os.path.join(backup, manifests.FILES)
-    settings = []  # type: List[OldSetting]
+    settings = []  # type: list[OldSetting]
     for path in _files(backup, manifest):
         settings += _of_file(path, root + path, manifest)
     if manifest["server"].get("container"):
@@ -72,7 +72,7 @@ def require_startable(work):
     manifest = work.manifest
     if not _has_moved(manifest):
         return
-    fatal = []  # type: List[OldSetting]
+    fatal = []  # type: list[OldSetting]
     for path in _files(work.record.workspace, manifest):
         fatal += [setting for setting in _of_file(path, path, manifest) if setting["change"]]
     if fatal:
@@ -82,7 +82,7 @@ def require_startable(work):
 
 
 def remedy_for(fatal):
-    # type: (Sequence[OldSetting]) -> str
+    # type: (t.Sequence[OldSetting]) -> str
     """Return how to change some fatal settings."""
     return " and ".join(sorted({setting["change"] for setting in fatal}))
 
@@ -93,7 +93,7 @@ def _has_moved(manifest):
 
 
 def _files(listed_in, manifest):
-    # type: (str, Manifest) -> Iterator[str]
+    # type: (str, Manifest) -> t.Iterator[str]
     """Yield the small files of the configuration. listed_in: the backup, or a copy of it without the data."""
     tops = [os_path(path) for path in manifest["configuration"] + manifest["supporting"]]
     data = [os_path(path) for path in manifest["data"].values()]
@@ -105,7 +105,7 @@ def _files(listed_in, manifest):
 
 
 def _old_names(manifest):
-    # type: (Manifest) -> List[str]
+    # type: (Manifest) -> list[str]
     """Return the old machine's names and addresses, without those that this one has too."""
     machine = manifest[MACHINE]
     names = {manifest["hostname"], manifest["hostname"].partition(".")[0], manifest["host"]}
@@ -124,7 +124,7 @@ def _mentions(text, manifest):
 
 
 def _of_file(path, copy, manifest):
-    # type: (str, str, Manifest) -> Iterator[OldSetting]
+    # type: (str, str, Manifest) -> t.Iterator[OldSetting]
     text = read_text(copy)
     hosts = hosts_of(copy) if CERTIFICATE.search(text) else set()
     if (
@@ -148,9 +148,9 @@ def _of_file(path, copy, manifest):
 
 
 def _active_lines(text):
-    # type: (str) -> Iterator[Tuple[int, str]]
+    # type: (str) -> t.Iterator[tuple[int, str]]
     """Yield the numbered lines, without comments and without the sections of InfluxDB's disabled inputs."""
-    sections = [[]]  # type: List[List[Tuple[int, str]]]
+    sections = [[]]  # type: list[list[tuple[int, str]]]
     for number, line in enumerate(text.splitlines(), 1):
         if line.lstrip().startswith("["):
             sections.append([])
@@ -163,7 +163,7 @@ def _active_lines(text):
 
 
 def _listening_hosts(line):
-    # type: (str) -> Iterator[str]
+    # type: (str) -> t.Iterator[str]
     for value in LISTENS.findall(line):
         for address in value.split(","):
             if not re.match(r":\d+$", address):
@@ -187,14 +187,14 @@ def _changes_erlang_name(configured, manifest):
 
 
 def _of_container(description, manifest):
-    # type: (Dict[str, Any], Manifest) -> Iterator[OldSetting]
+    # type: (dict[str, t.Any], Manifest) -> t.Iterator[OldSetting]
     for name, value in sorted(variables(description["container"]).items()):
         if name != "NODENAME" and _mentions(value, manifest):
             yield {"place": "the container's variable " + name, "change": ""}
 
 
 def _require_publishable(description):
-    # type: (Dict[str, Any]) -> None
+    # type: (dict[str, t.Any]) -> None
     """Refuse a container whose ports would be published on an address that this machine lacks."""
     if description["files"] and all(os.path.exists(path) for path in description["files"]):
         return  # the operator's own definition decides

@@ -14,12 +14,12 @@ __metaclass__ = type
 
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.job import bounded
 from .._errors import FleetError, problem_of
 from .._host import run_state
 from .._host.paths import os_path
 from .._product_names import product_of
-from .._typing import Any, Callable, List, Optional  # noqa: F401
 from . import drill, logins, relocation, retention
 from .moved_files import point_of
 from .procedure import Work  # noqa: F401
@@ -30,7 +30,7 @@ SHORTENED = "retention-shortened"
 
 
 def _attempt(read):
-    # type: (Callable[[], Any]) -> Any
+    # type: (t.Callable[[], t.Any]) -> t.Any
     """Return a record, or one with only the problem."""
     try:
         return read()
@@ -39,25 +39,25 @@ def _attempt(read):
 
 
 def _of_backup(work, read):
-    # type: (Work, Callable[[BackupFiles], Any]) -> Any
+    # type: (Work, t.Callable[[BackupFiles], t.Any]) -> t.Any
     """Like _attempt(), on the backup's storage, which may hang."""
 
     def attempt():
-        # type: () -> Any
+        # type: () -> t.Any
         return _attempt(lambda: read(BackupFiles(work.manifest, os_path(work.backup["path"]))))
 
     return _attempt(lambda: bounded(attempt, work.backup["directory"]))
 
 
 def _known(state):
-    # type: (Optional[ServerState]) -> Optional[ServerState]
+    # type: (t.Optional[ServerState]) -> t.Optional[ServerState]
     if not state or "problem" in state:
         return None
     return state
 
 
 def former_state(work):
-    # type: (Work) -> Optional[ServerState]
+    # type: (Work) -> t.Optional[ServerState]
     """Return the state that the restore replaces, or None if an unfinished one has already touched its files."""
     if work.record.is_unfinished():
         return work.record.fields.get("former_state")
@@ -119,7 +119,7 @@ def note_logins(work):
 
 
 def _due(work, keeps_expired):
-    # type: (Work, bool) -> List[Forecast]
+    # type: (Work, bool) -> list[Forecast]
     """Return the policies in place that need a longer duration."""
     current = work.host.product.read_state(work.node_files())
     former = _known(work.record.fields.get("former_state"))

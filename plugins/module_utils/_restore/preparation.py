@@ -17,6 +17,7 @@ import json
 import os
 import shutil
 
+from .. import _annotations as t  # noqa: F401
 from .._backup import location, manifest, streams
 from .._backup.contents import ENTRY_BYTES, measure
 from .._backup.extract import extract, extract_package
@@ -34,7 +35,6 @@ from .._swap.places import (
     Place,  # noqa: F401
 )
 from .._text import byte_size
-from .._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from . import history, listing, relocation, serving
 from .file_survey import survey_files
 from .host import Host  # noqa: F401
@@ -51,7 +51,7 @@ CHECK_SECONDS = 600
 
 
 def check(work, also=lambda _files: None):
-    # type: (Work, Callable[[BackupFiles], Any]) -> Files
+    # type: (Work, t.Callable[[BackupFiles], t.Any]) -> Files
     """Raise FleetError if the preparation would, or a further check of the backup does. Read-only."""
     path = os_path(work.backup["path"])
 
@@ -86,7 +86,7 @@ def provide_copies(work, is_lost=False):
 
 
 def prepare_from_scratch(work, plan, copy):
-    # type: (Work, Callable[[], Stored], Callable[[Work], None]) -> None
+    # type: (Work, t.Callable[[], Stored], t.Callable[[Work], None]) -> None
     """Replace any earlier record and its copies. plan() returns the fields about the places."""
     record = work.record
     former_state = record.fields.get("former_state") if record.is_unfinished() else None  # its files have moved
@@ -164,7 +164,7 @@ def _plan(work):
 
 
 def _survey(work, listed_in, works_inside):
-    # type: (Work, str, bool) -> List[Place]
+    # type: (Work, str, bool) -> list[Place]
     product = work.host.product
     data = list(product.data.values())
     types = {}
@@ -194,7 +194,7 @@ def _may_work_inside(host, source):
 
 
 def _shortage(work, listed_in, places):
-    # type: (Work, str, List[Place]) -> Optional[FleetError]
+    # type: (Work, str, list[Place]) -> t.Optional[FleetError]
     """Return the error for a disk that lacks the room for the rest of the restore."""
     other_bytes = _bytes(work, listed_in)
     needs = []
@@ -213,9 +213,9 @@ def _shortage(work, listed_in, places):
 
 
 def shortage_of(needs):
-    # type: (List[Tuple[str, int]]) -> Optional[FleetError]
+    # type: (list[tuple[str, int]]) -> t.Optional[FleetError]
     """Return the error for a disk that lacks the room. needs: paths, each with the bytes that it will get."""
-    by_device = collections.defaultdict(lambda: streams.RESERVE)  # type: Dict[int, int]
+    by_device = collections.defaultdict(lambda: streams.RESERVE)  # type: dict[int, int]
     for path, size in needs:
         by_device[free_space(path)["device"]] += max(0, size)
     for path, size in needs:
@@ -241,7 +241,7 @@ def _bytes(work, listed_in):
 
 
 def _needed_entries(work, listed_in):
-    # type: (Work, str) -> List[Dict[str, Any]]
+    # type: (Work, str) -> list[dict[str, t.Any]]
     return [entry for entry in manifest.entries(listed_in) if not is_left_out(work.manifest, entry)]
 
 

@@ -19,6 +19,7 @@ import collections
 import os
 import traceback
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.job import is_full
 from .._backup.meter import Meter  # noqa: F401
 from .._errors import FleetError
@@ -27,7 +28,6 @@ from .._host.error_output import with_logged_error
 from .._host.paths import os_path
 from .._http.ready import Probe  # noqa: F401
 from .._swap.places import require_mounted
-from .._typing import Any, Callable, Dict, List, Sequence  # noqa: F401
 from . import states
 from .host import Host  # noqa: F401
 from .record import Record  # noqa: F401
@@ -69,7 +69,7 @@ class Stage(object):
     """The steps that lead to a state. The checks follow in each call, also if an earlier one has reached the state."""
 
     def __init__(self, state, steps, checks=()):
-        # type: (str, Sequence[Callable[[Work], None]], Sequence[Callable[[Work], None]]) -> None
+        # type: (str, t.Sequence[t.Callable[[Work], None]], t.Sequence[t.Callable[[Work], None]]) -> None
         self.state = state
         self.steps = steps
         self.checks = checks
@@ -79,7 +79,7 @@ class Work(object):
     """What the steps of one process share. options: those of node_restore."""
 
     def __init__(self, backup, record, host, meter, options):
-        # type: (Backup, Record, Host, Meter, Dict[str, Any]) -> None
+        # type: (Backup, Record, Host, Meter, dict[str, t.Any]) -> None
         self.backup = backup
         self.manifest = backup["manifest"]
         self.record = record
@@ -126,7 +126,7 @@ class Work(object):
         return self.host.start(probe, existing, lambda: self.show(activity))
 
     def run(self, steps):
-        # type: (Sequence[Callable[[Work], None]]) -> None
+        # type: (t.Sequence[t.Callable[[Work], None]]) -> None
         for step in steps:
             step(self)
 
@@ -209,7 +209,7 @@ def _has_former_package(record):
 
 
 def _return(work, procedure):
-    # type: (Work, Procedure) -> List[str]
+    # type: (Work, Procedure) -> list[str]
     """Bring back what the node had, and return the directories with files that were not put back."""
     record = work.record
     if record.has(SAVED) and not record.has(RETURNED):

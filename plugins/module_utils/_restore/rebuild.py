@@ -17,6 +17,7 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.job import bounded
 from .._backup.records import Manifest  # noqa: F401
 from .._couchdb.api.api import api_version, url_path
@@ -28,7 +29,6 @@ from .._errors import FleetError, name_list
 from .._host import files
 from .._host.job import monotonic
 from .._host.paths import os_path
-from .._typing import Any, Dict  # noqa: F401
 from .._version_rules.couchdb import READS_BOTH
 from . import history, old_settings, preparation, states, steps
 from .procedure import (
@@ -60,12 +60,12 @@ def _configured(work):
 
 
 def _write(work, changes):
-    # type: (Work, Dict[Any, Any]) -> None
+    # type: (Work, dict[t.Any, t.Any]) -> None
     shared_settings.write(couchdb_files.editable(_backup_files(work).placed()), changes)
 
 
 def _client(work):
-    # type: (Work) -> Any
+    # type: (Work) -> t.Any
     probe = work.host.node.old_probe
     login = work.options["credentials"]
     params = {"host": probe.host, "port": probe.port, "timeout": REQUEST_SECONDS}
@@ -160,7 +160,7 @@ def take_shared_settings(work):
 
 
 def _settings_of(client, node):
-    # type: (Any, str) -> Settings
+    # type: (t.Any, str) -> Settings
     return shared_settings.flattened(client.request("GET", url_path("_node", node, "_config")))
 
 

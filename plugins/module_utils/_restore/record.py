@@ -13,6 +13,7 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.job import is_full
 from .._backup.without_data import REBUILD
 from .._errors import FleetError
@@ -22,7 +23,6 @@ from .._host.paths import path_text
 from .._host.store import read_json, replace, write_json
 from .._product_names import LABELS
 from .._swap.places import RESTORE_SUFFIX, Place, with_further
-from .._typing import Any, List  # noqa: F401
 from .records import Backup, HandedDown, Installation, Stored, Unfinished  # noqa: F401
 from .states import BEGUN, REPLACED, STARTED
 
@@ -58,7 +58,7 @@ class Record(object):
 
     def _read(self):
         # type: () -> Stored
-        stored = self._latest.read()  # type: Any
+        stored = self._latest.read()  # type: t.Any
         return stored
 
     def backup(self):
@@ -72,17 +72,17 @@ class Record(object):
         return backup
 
     def places(self):
-        # type: () -> List[Place]
+        # type: () -> list[Place]
         return [Place(**fields) for fields in self.fields.get("places", ())]
 
     def bases(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return [place.base for place in self.places()] + [self.base]
 
     def aside(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the directories that have former files now."""
-        paths = []  # type: List[str]
+        paths = []  # type: list[str]
         for destination in self.fields["destinations"]:
             paths += with_further(destination)
         configuration = self.base + self.fields["suffix"]
@@ -91,7 +91,7 @@ class Record(object):
         return [path_text(path) for path in paths]
 
     def started_process(self):
-        # type: () -> List[int]
+        # type: () -> list[int]
         """Return what Host.process() returned after the start. The stored list has the version before it."""
         return self.fields["process"][1:]
 

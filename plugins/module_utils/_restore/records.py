@@ -12,44 +12,44 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t
 from .._backup.records import MachineComparison, Manifest
-from .._typing import Any, Dict, List, Optional, TypedDict  # noqa: F401
 
 # What the server's files say
 
-Shard = TypedDict("Shard", {"id": int, "start": int, "end": int})
-Policy = TypedDict("Policy", {"name": str, "database": str, "policy": str, "duration": int, "shards": "List[Shard]"})
+Shard = t.TypedDict("Shard", {"id": int, "start": int, "end": int})
+Policy = t.TypedDict("Policy", {"name": str, "database": str, "policy": str, "duration": int, "shards": "list[Shard]"})
 """Only the shards with files. For a bucket of InfluxDB 2, database is its id."""
-Login = TypedDict("Login", {"name": str, "secret": str, "rights": "List[str]"})
-ServerState = TypedDict(
+Login = t.TypedDict("Login", {"name": str, "secret": str, "rights": "list[str]"})
+ServerState = t.TypedDict(
     "ServerState",
     {
         "problem": str,  # alone, if the files cannot be read
         "product": str,
-        "policies": "List[Policy]",  # without the server's own
-        "check_interval": "Optional[float]",  # between retention checks, if there are any
-        "logins": "Dict[str, Login]",
+        "policies": "list[Policy]",  # without the server's own
+        "check_interval": "t.Optional[float]",  # between retention checks, if there are any
+        "logins": "dict[str, Login]",
         "checks_logins": bool,  # they have any effect
         "requires_login": bool,  # anonymous requests are refused
     },
     total=False,
 )
-Forecast = TypedDict("Forecast", {"policy": Policy, "usual": int, "duration": int})
+Forecast = t.TypedDict("Forecast", {"policy": Policy, "usual": int, "duration": int})
 """policy: as in the backup, with only the shards that the first check deletes. usual: the longer of its durations in the
 backup and before the restore. duration: the one that the restore gives it."""
-Identity = TypedDict(
+Identity = t.TypedDict(
     "Identity",
     {
         "server": str,  # the id that the metadata got when it was created, or "" without that file
-        "shards": "Dict[str, str]",  # a mark for each with users' data, and "" for one that is listed but has none
-        "expiry": "Dict[str, int]",  # when retention deletes a shard
+        "shards": "dict[str, str]",  # a mark for each with users' data, and "" for one that is listed but has none
+        "expiry": "dict[str, int]",  # when retention deletes a shard
     },
 )
 """What tells a server's data from that of a new one. Writes, restarts, compactions and upgrades change no id or mark."""
 
 # restore.json
 
-Installation = TypedDict(
+Installation = t.TypedDict(
     "Installation",
     {
         "package": str,
@@ -58,74 +58,74 @@ Installation = TypedDict(
         "serves": bool,
         "served_version": str,
         # Only in the result:
-        "paths": "List[str]",  # those that a restore replaces
+        "paths": "list[str]",  # those that a restore replaces
         "has_rollback": bool,
         # Only in the record, because package scripts overwrite them:
-        "answers": "Dict[str, str]",  # of debconf
-        "enabled": "Optional[bool]",
-        "runtime": "List[Any]",
-        "owners": "List[Dict[str, Any]]",
-        "logs": "List[Dict[str, Any]]",
-        "model": "Dict[str, Any]",  # of a container
+        "answers": "dict[str, str]",  # of debconf
+        "enabled": "t.Optional[bool]",
+        "runtime": "list[t.Any]",
+        "owners": "list[dict[str, t.Any]]",
+        "logs": "list[dict[str, t.Any]]",
+        "model": "dict[str, t.Any]",  # of a container
         "package_path": str,  # its package or image, or "" if that could not be kept
     },
     total=False,
 )
-Backup = TypedDict(
+Backup = t.TypedDict(
     "Backup",
     {
         "name": str,
         "directory": str,
         "path": str,
         "manifest": Manifest,
-        "backups": "List[str]",  # the host's finished ones, oldest first
-        "incomplete": "List[str]",
-        "damaged": "Dict[str, List[str]]",  # why any of them is not whole
+        "backups": "list[str]",  # the host's finished ones, oldest first
+        "incomplete": "list[str]",
+        "damaged": "dict[str, list[str]]",  # why any of them is not whole
         "own_backup": str,  # this host's newest, if it is newer than the chosen one of another host
     },
     total=False,
 )
 """The chosen backup, or the server before a restore that is undone."""
-_Progress = TypedDict(
+_Progress = t.TypedDict(
     "_Progress",
     {
-        "done": "List[str]",  # the states that were reached, in their order
+        "done": "list[str]",  # the states that were reached, in their order
         "follows_unfinished": bool,  # it began on the remains of another restore, so it cannot return
         "keeps_expired": bool,
         "is_drill": bool,
-        "notes": "List[str]",
+        "notes": "list[str]",
         # From "prepared" on:
-        "places": "List[Dict[str, Any]]",  # see survey.py
+        "places": "list[dict[str, t.Any]]",  # see survey.py
         "works_inside": bool,
-        "in_the_way": "List[str]",  # each lost+found that the server would take for a database
+        "in_the_way": "list[str]",  # each lost+found that the server would take for a database
         # From "begun" on:
         "former": Installation,
-        "former_state": "Optional[ServerState]",
-        "mounts": "List[str]",  # the mount points that hold the data
+        "former_state": "t.Optional[ServerState]",
+        "mounts": "list[str]",  # the mount points that hold the data
         "suffix": str,  # of what is moved aside
-        "destinations": "List[str]",  # where former files go, also those of the restores that it follows
+        "destinations": "list[str]",  # where former files go, also those of the restores that it follows
         "stopped_at": float,
         # From "saved" on:
-        "saved": "List[str]",  # the saved configuration
-        "kept": "List[str]",  # the part of it that stays
-        "placed": "List[str]",  # the part from the backup
-        "kept_certificates": "List[str]",
-        "kept_links": "List[str]",
+        "saved": "list[str]",  # the saved configuration
+        "kept": "list[str]",  # the part of it that stays
+        "placed": "list[str]",  # the part from the backup
+        "kept_certificates": "list[str]",
+        "kept_links": "list[str]",
         # From "replaced" on:
-        "aside": "List[str]",  # the destinations that have got files
-        "landmarks": "List[List[str]]",  # the top entries of the data at the start
-        "lengthened": "List[Forecast]",
-        "downtime": "Optional[float]",
-        "process": "List[Any]",  # the version, which nothing reads, and then what identifies the server's process
-        "identity": "Optional[Identity]",
+        "aside": "list[str]",  # the destinations that have got files
+        "landmarks": "list[list[str]]",  # the top entries of the data at the start
+        "lengthened": "list[Forecast]",
+        "downtime": "t.Optional[float]",
+        "process": "list[t.Any]",  # the version, which nothing reads, and then what identifies the server's process
+        "identity": "t.Optional[Identity]",
         "started_state": ServerState,  # without the policies
         # In a return:
-        "failure": "Optional[Dict[str, Any]]",
+        "failure": "t.Optional[dict[str, t.Any]]",
         "failed_suffix": str,  # of the data with which the server has failed
         # In a rebuild:
-        "taken": "List[str]",  # the settings that came from the peers
-        "differing": "List[str]",  # others that differ from theirs
-        "unbuilt": "List[str]",  # the design documents that are not known to be built
+        "taken": "list[str]",  # the settings that came from the peers
+        "differing": "list[str]",  # others that differ from theirs
+        "unbuilt": "list[str]",  # the design documents that are not known to be built
     },
     total=False,
 )
@@ -135,8 +135,8 @@ class Stored(Backup, _Progress):
     """The content of restore.json."""
 
 
-HandedDown = TypedDict("HandedDown", {"former": Installation, "destinations": "List[str]"})
-Unfinished = TypedDict(
+HandedDown = t.TypedDict("HandedDown", {"former": Installation, "destinations": "list[str]"})
+Unfinished = t.TypedDict(
     "Unfinished",
     {
         "name": str,
@@ -153,27 +153,27 @@ Unfinished = TypedDict(
 
 # The result
 
-Earlier = TypedDict(
+Earlier = t.TypedDict(
     "Earlier", {"name": str, "time": float, "is_same": bool, "condition": str, "decision": str}, total=False
 )
 """A finished restore that the run would repeat or replace. See serving.py."""
-OldSetting = TypedDict("OldSetting", {"place": str, "change": str})
-ExpiredCertificate = TypedDict("ExpiredCertificate", {"path": str, "time": float})
-Files = TypedDict(
+OldSetting = t.TypedDict("OldSetting", {"place": str, "change": str})
+ExpiredCertificate = t.TypedDict("ExpiredCertificate", {"path": str, "time": float})
+Files = t.TypedDict(
     "Files",
     {
-        "strays": "List[str]",
+        "strays": "list[str]",
         "stray_count": int,
-        "expired": "List[ExpiredCertificate]",
-        "unread_certificates": "List[str]",
-        "missing": "List[Dict[str, str]]",
-        "missing_groups": "List[Dict[str, str]]",
-        "missing_users": "List[str]",
-        "old_settings": "List[OldSetting]",
+        "expired": "list[ExpiredCertificate]",
+        "unread_certificates": "list[str]",
+        "missing": "list[dict[str, str]]",
+        "missing_groups": "list[dict[str, str]]",
+        "missing_users": "list[str]",
+        "old_settings": "list[OldSetting]",
     },
     total=False,
 )
-_Node = TypedDict(
+_Node = t.TypedDict(
     "_Node",
     {
         "changed": bool,
@@ -183,14 +183,14 @@ _Node = TypedDict(
         "unfinished": Unfinished,
         "restored": bool,
         "earlier": Earlier,
-        "undo": "List[Dict[str, Any]]",  # see _host/undo_points.py
+        "undo": "list[dict[str, t.Any]]",  # see _host/undo_points.py
         "undo_obstacle": str,
         "files": Files,
         "review": "Outlook",  # that of the state reviewed, from the call that has finished the work
-        "aside": "List[str]",
-        "notes": "List[str]",
-        "downtime": "Optional[float]",
-        "stopped_at": "Optional[float]",
+        "aside": "list[str]",
+        "notes": "list[str]",
+        "downtime": "t.Optional[float]",
+        "stopped_at": "t.Optional[float]",
     },
     total=False,
 )
@@ -202,35 +202,35 @@ class Found(Backup, _Node):
 
 # The result outlook
 
-Sending = TypedDict(
+Sending = t.TypedDict(
     "Sending",
     {
         "problem": str,
-        "senders": "List[str]",  # the first few of count
+        "senders": "list[str]",  # the first few of count
         "count": int,
         "is_marked": bool,  # it is the backup of a drill copy
-        "obstacle": "Dict[str, str]",  # the problem that rules out a drill, and its remedy
+        "obstacle": "dict[str, str]",  # the problem that rules out a drill, and its remedy
     },
     total=False,
 )
-Holding = TypedDict("Holding", {"problem": str, "is_marked": bool, "gaps": "List[str]"}, total=False)
+Holding = t.TypedDict("Holding", {"problem": str, "is_marked": bool, "gaps": "list[str]"}, total=False)
 """Whether the node's server is a drill copy, and what is not held."""
-Outlook = TypedDict(
+Outlook = t.TypedDict(
     "Outlook",
     {
         "problem": str,  # with this, it has only sending and hold
         "hold": Holding,
-        "retention": "List[Forecast]",  # after the restore, only the lengthened policies
+        "retention": "list[Forecast]",  # after the restore, only the lengthened policies
         "changed": bool,
         # Before the restore:
         "sending": Sending,
         "can_lengthen": bool,
-        "logins": "Dict[str, List[str]]",  # the names of those that differ, by the kinds in logins.py
+        "logins": "dict[str, list[str]]",  # the names of those that differ, by the kinds in logins.py
         "opens": bool,  # to anonymous clients
         "checks_logins": bool,
         "will_be_rejected": bool,  # the inventory's login
         "comparison_problem": str,  # why the replaced server's files cannot be read
-        "cookie": "Dict[str, Optional[bool]]",  # alone, for a rebuild
+        "cookie": "dict[str, t.Optional[bool]]",  # alone, for a rebuild
     },
     total=False,
 )

@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._backup import machine
 from .._backup.records import Manifest  # noqa: F401
 from .._errors import FleetError
@@ -18,14 +19,13 @@ from .._http import addresses, relay
 from .._http.ready import Probe
 from .._product_names import LABELS, product_of
 from .._swap.request import Node  # noqa: F401
-from .._typing import Any, Dict, Final  # noqa: F401
 
-GIVEN_PACKAGE = "given_package"  # type: Final
-MACHINE = "on_machine"  # type: Final
+GIVEN_PACKAGE = "given_package"  # type: t.Final
+MACHINE = "on_machine"  # type: t.Final
 
 
 def adapted(manifest, options):
-    # type: (Manifest, Dict[str, Any]) -> Manifest
+    # type: (Manifest, dict[str, t.Any]) -> Manifest
     """Return the manifest as this machine needs it. Its checksum still identifies the backup."""
     server = dict(manifest["server"])
     manifest = manifest.copy()
@@ -42,7 +42,7 @@ def adapted(manifest, options):
 
 
 def require_vacant(manifest, host):
-    # type: (Manifest, Any) -> None
+    # type: (Manifest, t.Any) -> None
     """Refuse another host's backup while a server runs here, unless a restore of that host's backups has put it here."""
     if UNDO in manifest or manifest[MACHINE]["has_names"]:
         return
@@ -102,7 +102,7 @@ class _OwnProbe(Probe):
     """Probes the port wherever this machine serves it."""
 
     def _connect(self, limit):
-        # type: (float) -> Any
+        # type: (float) -> t.Any
         self.host = relay.own_address(relay.LOOPBACK, self.port)
         self._addresses = []
         return super(_OwnProbe, self)._connect(limit)
@@ -114,5 +114,5 @@ def with_own_probes(node, manifest):
     if not responded_elsewhere(manifest):
         return node
     ready = manifest["server"]["ready"]
-    any_version = dict(ready, version="")  # type: Dict[str, Any]
+    any_version = dict(ready, version="")  # type: dict[str, t.Any]
     return node._replace(probe=_OwnProbe(**ready), old_probe=_OwnProbe(**any_version))

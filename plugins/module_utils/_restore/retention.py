@@ -10,7 +10,7 @@ start (services/retention/service.go). A policy keeps the duration that the repl
 
 from __future__ import absolute_import, division, print_function
 
-from .._typing import List, Optional  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 from .records import Forecast, Policy, ServerState, Shard  # noqa: F401
 
 __metaclass__ = type
@@ -21,12 +21,12 @@ SOON = 86400
 
 
 def forecasts(restored, former, now, keeps_expired):
-    # type: (ServerState, Optional[ServerState], float, bool) -> List[Forecast]
+    # type: (ServerState, t.Optional[ServerState], float, bool) -> list[Forecast]
     """Describe each policy that needs a longer duration, or that loses shards at the first check."""
     interval = restored["check_interval"]
     if interval is None:
         return []
-    found = []  # type: List[Forecast]
+    found = []  # type: list[Forecast]
     for policy in restored["policies"]:
         if policy["duration"] == INFINITE:
             continue
@@ -46,17 +46,17 @@ def forecasts(restored, former, now, keeps_expired):
 
 
 def lengthened(found):
-    # type: (List[Forecast]) -> List[Forecast]
+    # type: (list[Forecast]) -> list[Forecast]
     return [forecast for forecast in found if forecast["duration"] != forecast["policy"]["duration"]]
 
 
 def _expired(policy, duration, moment):
-    # type: (Policy, int, float) -> List[Shard]
+    # type: (Policy, int, float) -> list[Shard]
     return [shard for shard in policy["shards"] if duration != INFINITE and shard["end"] + duration < moment]
 
 
 def _former_duration(policy, restored, former):
-    # type: (Policy, ServerState, Optional[ServerState]) -> Optional[int]
+    # type: (Policy, ServerState, t.Optional[ServerState]) -> t.Optional[int]
     """Return how long the replaced server has kept a policy's points, or None if it lacked that policy."""
     if not former:
         return None

@@ -18,6 +18,7 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.manifest import FILES, PACKAGE
 from .._backup.records import Manifest  # noqa: F401
 from .._container.backup import DESCRIPTION
@@ -26,7 +27,6 @@ from .._host.paths import os_path
 from .._host.store import read_json
 from .._limits import CONFIGURATION
 from .._runtime.layout import Layout, is_below
-from .._typing import Any, Dict, List, Tuple  # noqa: F401
 
 SCRIPT_ENVIRONMENTS = ("/etc/default/", "/etc/sysconfig/")
 MAX_LINKS = 40
@@ -36,15 +36,15 @@ class ServerFiles(object):
     """The node's own files. service_files: the paths that define the service."""
 
     def __init__(self, manifest, service_files):
-        # type: (Manifest, List[str]) -> None
+        # type: (Manifest, list[str]) -> None
         self.manifest = manifest
         self.data = {part: os_path(path) for part, path in manifest["data"].items()}
         self.is_container = bool(manifest["server"].get("container"))
         self.layout = Layout()
         if self.is_container:
             self.layout = Layout.of(manifest["server"]["container"]["selection"])
-        self.variables = {}  # type: Dict[str, str]
-        self.arguments = []  # type: List[str]
+        self.variables = {}  # type: dict[str, str]
+        self.arguments = []  # type: list[str]
         if not self.is_container:
             self._read_service(service_files)
 
@@ -65,13 +65,13 @@ class ServerFiles(object):
         return os.path.isfile(self.located(path)) and any(is_below(self.real_path(path), top) for top in tops)
 
     def listed(self, endings):
-        # type: (Tuple[str, ...]) -> List[str]
+        # type: (tuple[str, ...]) -> list[str]
         """Return the configuration files that the backup has found with the running server."""
         paths = [os_path(path) for path in self.manifest["configuration"]]
         return [path for path in paths if path.endswith(endings) and "/systemd/" not in path]
 
     def first_existing(self, paths):
-        # type: (List[str]) -> str
+        # type: (list[str]) -> str
         for path in paths:
             if os.path.isabs(path) and os.path.isfile(self.located(path)):
                 return path
@@ -87,7 +87,7 @@ class ServerFiles(object):
         return procfs.read_text(located)
 
     def _read_service(self, paths):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         existing = sorted(path for path in set(paths) if os.path.isfile(self.located(path)))
         units = [path for path in existing if path.endswith(".service")]
         if not units:
@@ -98,7 +98,7 @@ class ServerFiles(object):
         drop_ins = sorted(fnmatch.filter(existing, "*service.d/*.conf"), key=os.path.basename)
         sources = [self.located(path) for path in units[:1] + drop_ins]  # /etc comes first, and has precedence
         unit = unit_files.directives(sources, os.path.basename(units[0]))
-        environment_files = []  # type: List[str]
+        environment_files = []  # type: list[str]
         for pattern in unit_files.file_patterns(unit):
             pattern = pattern.lstrip("-")
             environment_files += fnmatch.filter(existing, pattern) or [pattern]
@@ -154,7 +154,7 @@ class BackupFiles(ServerFiles):
 
 
 def container_description(directory):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return the description of the container in a backup, or in a restore's workspace."""
     return read_json(os.path.join(directory, PACKAGE, DESCRIPTION))
 

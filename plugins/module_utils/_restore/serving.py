@@ -22,7 +22,6 @@ from .._evidence import REPEATED_AFTER
 from .._host.paths import list_dir, os_path
 from .._host.undo_points import UNDO
 from .._swap.places import LOST_AND_FOUND
-from .._typing import List  # noqa: F401
 from . import history
 from .host import Host  # noqa: F401
 from .record import Record  # noqa: F401
@@ -37,7 +36,7 @@ GONE = "gone"
 
 
 def finished_restore(backup, record, host, is_drill, accept):
-    # type: (Backup, Record, Host, bool, List[str]) -> Earlier
+    # type: (Backup, Record, Host, bool, list[str]) -> Earlier
     """Describe the finished restore that one of this backup would repeat or replace. Return {} if it may begin."""
     if not is_drill and _was_superseded(backup, record):
         return _superseded_restore(backup, record, host, accept)
@@ -74,7 +73,7 @@ def _was_superseded(backup, record):
 
 
 def _superseded_restore(backup, record, host, accept):
-    # type: (Backup, Record, Host, List[str]) -> Earlier
+    # type: (Backup, Record, Host, list[str]) -> Earlier
     manifest = backup["manifest"]
     latest = history.restores(record.state_dir, manifest)[-1]
     decision = time.strftime(REPEATED_AFTER, time.gmtime(latest["data"]["began"]))
@@ -129,7 +128,7 @@ def _has_lost_directories(record):
 
 
 def landmarks(record):
-    # type: (Record) -> List[List[str]]
+    # type: (Record) -> list[list[str]]
     """Return the top entries of each part and place of the data, without hidden ones, which a wildcard spares."""
     tops = {os_path(path) for path in record.fields["manifest"]["data"].values()}
     tops.update(place.live for place in record.places())

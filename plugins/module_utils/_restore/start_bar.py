@@ -11,7 +11,6 @@ __metaclass__ = type
 import os
 
 from .._host import files
-from .._typing import List  # noqa: F401
 from .server_files import rewrite
 
 DROP_IN = """# A restore is unfinished, so this service must not start. Finish it with dbfleet.upgrade.restore.
@@ -25,7 +24,7 @@ class Bar(object):
     """This one does nothing. It serves a container without a unit, which only its placeholder holds."""
 
     def files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the files that the restore of the configuration must leave alone."""
         return []
 
@@ -47,7 +46,7 @@ class UnitBar(Bar):
         self._path = os.path.join(directory, "dbfleet-restore.conf")
 
     def files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return [self._path]
 
     def close(self):

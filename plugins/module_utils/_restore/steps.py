@@ -15,13 +15,13 @@ __metaclass__ = type
 import os
 import traceback
 
+from .. import _annotations as t  # noqa: F401
 from .._backup import groups
 from .._errors import FleetError
 from .._host import files
 from .._host.paths import os_path, path_text
 from .._host.store import make_dir
 from .._swap.places import free_suffix, with_further
-from .._typing import List, Optional  # noqa: F401
 from . import history, listing, outlook, relocation, serving
 from .configuration import Configuration
 from .moved_files import keep_point
@@ -75,12 +75,12 @@ def announce_stop(work):
 
 
 def backup_links(work):
-    # type: (Work) -> List[str]
+    # type: (Work) -> list[str]
     return [os_path(link) for link in sorted(work.manifest["links"])]
 
 
 def choose_destinations(work, links=None):
-    # type: (Work, Optional[List[str]]) -> None
+    # type: (Work, t.Optional[list[str]]) -> None
     """Decide where the current files move. links: the further paths that may, if not those of the backup's links."""
     record = work.record
     bases = record.bases() + (backup_links(work) if links is None else links)

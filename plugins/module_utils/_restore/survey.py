@@ -14,12 +14,12 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.contents import outermost
 from .._host import links
 from .._host.mounts import mount_table
 from .._runtime.layout import is_below
 from .._swap.places import LOST_AND_FOUND, Place
-from .._typing import Callable, Dict, List  # noqa: F401
 
 
 class Survey(object):
@@ -30,26 +30,26 @@ class Survey(object):
     """
 
     def __init__(self, types, untouched, may_work_inside):
-        # type: (Dict[str, str], List[str], Callable[[str], bool]) -> None
+        # type: (dict[str, str], list[str], t.Callable[[str], bool]) -> None
         self._types = types
         self._untouched = untouched
         self._may_work_inside = may_work_inside
         self._mount_points = set(mount_table())
-        self._tops = []  # type: List[str]
+        self._tops = []  # type: list[str]
 
     def places(self, paths):
-        # type: (List[str]) -> List[Place]
+        # type: (list[str]) -> list[Place]
         """Return the places of these parts of the data."""
         sources = outermost(paths)
         self._tops = [links.resolve(source) for source in sources]
-        found = []  # type: List[Place]
+        found = []  # type: list[Place]
         for source in sources:
             live = links.resolve(source)
             found += self._places_at(source, live, base=live)
         return found
 
     def _places_at(self, source, live, base):
-        # type: (str, str, str) -> List[Place]
+        # type: (str, str, str) -> list[Place]
         if self._types.get(source) == "file" or os.path.isfile(live):
             return [Place(source, live, base, is_file=True, spared=[])]
         if live in self._mount_points and self._may_work_inside(source):
@@ -57,7 +57,7 @@ class Survey(object):
 
         spared = [os.path.join(live, LOST_AND_FOUND)]
         spared += [path for path in self._untouched + self._tops if path != live and is_below(path, live)]
-        nested = []  # type: List[Place]
+        nested = []  # type: list[Place]
         for parent, names, _files in os.walk(live):
             for name in sorted(names):
                 path = os.path.join(parent, name)
@@ -70,7 +70,7 @@ class Survey(object):
         return [Place(source, live, base, is_file=False, spared=spared)] + nested
 
     def _inner_places(self, source, live, base, relative):
-        # type: (str, str, str, str) -> List[Place]
+        # type: (str, str, str, str) -> list[Place]
         """Return the places of a directory below live, if it is on a disk of its own."""
         path = os.path.join(live, relative)
         inner_source = os.path.join(source, relative)

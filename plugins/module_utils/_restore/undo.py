@@ -25,7 +25,6 @@ from .._host.paths import path_text
 from .._host.store import make_dir, replace
 from .._runtime.layout import is_below
 from .._swap.places import LOST_AND_FOUND, RESTORE_SUFFIX, Place, require_mounted
-from .._typing import List  # noqa: F401
 from . import history, listing, outlook, preparation, states, steps
 from .moved_files import MovedFiles, point_of
 from .procedure import (
@@ -59,7 +58,7 @@ def check(work):
 
 
 def _plan(work):
-    # type: (Work) -> List[Place]
+    # type: (Work) -> list[Place]
     """Return the places of the restore, and those that an upgrade has added since. Raises FleetError. Read-only."""
     moved = _moved(work)
     product = work.host.product

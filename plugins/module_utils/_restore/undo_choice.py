@@ -11,6 +11,7 @@ __metaclass__ = type
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._backup.records import Manifest  # noqa: F401
 from .._errors import FleetError, name_list
 from .._host import latest, run_state, undo_points
@@ -18,7 +19,6 @@ from .._host.paths import os_path, path_text
 from .._host.undo_points import UNDO, Points
 from .._product_names import AMBIGUOUS, how_to_choose, labels, product_of
 from .._release import number
-from .._typing import Any, Dict  # noqa: F401
 from .moved_files import MovedFiles
 from .products.registry import PRODUCTS
 from .record import Record  # noqa: F401
@@ -30,7 +30,7 @@ _ENDING = re.compile(r"(?:\.[a-z]+)*$")
 
 
 def requested_name(options, state_dir):
-    # type: (Dict[str, Any], str) -> str
+    # type: (dict[str, t.Any], str) -> str
     """Return the name of the undo that a call asks for or resumes, or "" if it is about a backup."""
     name = options["name"] or (run_state.unfinished_restore(state_dir) or {}).get("name")
     return str(name) if undo_points.is_undo(name) else ""
@@ -93,7 +93,7 @@ def _is_data_aside(record, points):
 
 
 def _require_whole(points, name, point, record):
-    # type: (Points, str, Dict[str, Any], Record) -> None
+    # type: (Points, str, dict[str, t.Any], Record) -> None
     refused = "The restore of {name} cannot be undone: ".format(**point["manifest"])
     alternatives = _alternatives(points, name)
     if point["obstacle"]:
@@ -123,7 +123,7 @@ def _alternatives(points, name):
 
 
 def _manifest(name, point, points):
-    # type: (str, Dict[str, Any], Points) -> Manifest
+    # type: (str, dict[str, t.Any], Points) -> Manifest
     restored = point["manifest"]
     former = point["former"]
     version = former["served_version"] if former["serves"] else ""
@@ -160,7 +160,7 @@ def _manifest(name, point, points):
 
 
 def _current_links(point):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     """Return the backup's links that stay as they are now, which are those that the restore has not replaced."""
     links = {}
     for link in point["manifest"]["links"]:

@@ -14,9 +14,9 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host import files
 from .._host.procfs import read_text
-from .._typing import Any, Dict, List  # noqa: F401
 from . import listing
 from .record import Record  # noqa: F401
 from .server_files import rewrite
@@ -31,17 +31,17 @@ EnvironmentFile={0}
 
 class VariablePlace(object):
     def pending(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the variables of the next start that no file of the service has."""
         return {}
 
     def has(self, variables):
-        # type: (Dict[str, str]) -> bool
+        # type: (dict[str, str]) -> bool
         pending = self.pending()
         return all(pending.get(name) == value for name, value in variables.items())
 
     def give(self, variables, record):
-        # type: (Dict[str, str], Record) -> None
+        # type: (dict[str, str], Record) -> None
         raise NotImplementedError
 
 
@@ -55,16 +55,16 @@ class OfUnit(VariablePlace):
         self._environment = os.path.join(directory, "zz-" + MARK + ".env")
 
     def _texts(self, variables):
-        # type: (Dict[str, str]) -> List[Any]
+        # type: (dict[str, str]) -> list[t.Any]
         assignments = "".join("{0}={1}\n".format(*variable) for variable in sorted(variables.items()))
         return [(self._environment, assignments), (self._drop_in, DROP_IN.format(self._environment.replace("%", "%%")))]
 
     def has(self, variables):
-        # type: (Dict[str, str]) -> bool
+        # type: (dict[str, str]) -> bool
         return all(read_text(path) == text for path, text in self._texts(variables))
 
     def give(self, variables, record):
-        # type: (Dict[str, str], Record) -> None
+        # type: (dict[str, str], Record) -> None
         # As saved paths, they get their former state back in a return after a failure, and in an undo.
         saved = record.fields["saved"]
         unsaved = [path for path in (self._drop_in, self._environment) if not listing.is_covered(path, saved)]

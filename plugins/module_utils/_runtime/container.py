@@ -25,6 +25,7 @@ import os
 import socket
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import procfs
 from .._host.binding import Binding
@@ -33,7 +34,6 @@ from .._host.job import monotonic, wait_until
 from .._host.service_info import NO_SERVICE
 from .._host.store import native, read_json
 from .._product_names import concerns, product_of
-from .._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 from . import successor, view
 from .engine import Engine, pid_of
 from .host import Host
@@ -55,13 +55,13 @@ Descriptions = collections.namedtuple("Descriptions", ["container", "image"])
 
 
 def namespace(pid, kind="mnt"):
-    # type: (Any, str) -> Optional[str]
+    # type: (t.Any, str) -> t.Optional[str]
     """Return the id of a process's namespace, or None if the process is gone or cannot be inspected."""
     return procfs.try_inspect(pid, "ns/" + kind, os.readlink)
 
 
 def pids_named(program):
-    # type: (str) -> List[int]
+    # type: (str) -> list[int]
     """Return the processes of a program, on the host and in any container. This is fast enough for polling."""
     return [pid for pid in procfs.pids() if procfs.read_text("/proc/{0}/comm".format(pid)) == program + "\n"]
 
@@ -70,34 +70,34 @@ class Container(Host):
     """Host's methods for one container. selection: that result of node_container."""
 
     def __init__(self, selection):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         super(Container, self).__init__()
         self.selection = selection
         self.name = selection["name"]
         self.engine = Engine(selection["engine"])
         self.layout = Layout.of(selection)
-        self._server = None  # type: Optional[procfs.Process]
-        self._namespace = None  # type: Optional[str]
-        self._last_candidates = []  # type: List[int]
+        self._server = None  # type: t.Optional[procfs.Process]
+        self._namespace = None  # type: t.Optional[str]
+        self._last_candidates = []  # type: list[int]
         self._next_lookup = 0.0
 
     def inspect(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the container's description, or {} if it does not exist."""
         return self.engine.inspect("container", self.name)
 
     def saved(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the saved container, image and invocation, or {} if nothing was saved."""
         return read_json(Binding.of(self.selection).saved_path)
 
     def staged(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return the records of the product's staged images."""
         return [read_json(path) for path in self.staged_paths()]
 
     def staged_paths(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the files of those records. Each is named after its package."""
         product = product_of(self.selection["program"])
         pattern = os.path.join(self.selection["state_dir"], "stage", "*" + ENDING)
@@ -113,7 +113,7 @@ class Container(Host):
         return Descriptions(container, self.engine.inspect("image", container["Image"]))
 
     def server(self):
-        # type: () -> Optional[procfs.Process]
+        # type: () -> t.Optional[procfs.Process]
         """Return the server's process, or None if it is down. Finding a new process also refreshes the view."""
         if self._server and procfs.alive(self._server):
             return self._server
@@ -126,14 +126,14 @@ class Container(Host):
         return self._server
 
     def _is_lookup_due(self, candidates):
-        # type: (List[int]) -> bool
+        # type: (list[int]) -> bool
         """Return whether to query the engine about some processes. It is slow, and callers poll."""
         if not candidates:
             return False
         return candidates != self._last_candidates or monotonic() > self._next_lookup
 
     def _look_up_server(self, candidates):
-        # type: (List[int]) -> None
+        # type: (list[int]) -> None
         """Take the oldest of the candidates that is in the container as the server."""
         described = self.inspect()
         self._namespace = namespace(pid_of(described))
@@ -161,7 +161,7 @@ class Container(Host):
         return bool(self._namespace) and namespace(pid) == self._namespace
 
     def invocation(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the server's environ, args and account ([uid, gid]); the saved ones if it is down."""
         # Entry points change all three, so the engine's description would be wrong.
         server = self.server()
@@ -176,7 +176,7 @@ class Container(Host):
         return dict(saved["invocation"])
 
     def processes(self, program):
-        # type: (str) -> List[Dict[str, Any]]
+        # type: (str) -> list[dict[str, t.Any]]
         if not self.server():
             return []
         return [process for process in procfs.find(program, contained=True) if self._contains(process["pid"])]
@@ -189,7 +189,7 @@ class Container(Host):
         return path  # a test server has its directory at the host's path
 
     def service(self, name):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         server = self.server()
         invocation = self.invocation()
         uid, gid = invocation["account"]
@@ -208,7 +208,7 @@ class Container(Host):
         return service
 
     def next_variables(self, service, files):
-        # type: (str, List[str]) -> Dict[str, str]
+        # type: (str, list[str]) -> dict[str, str]
         return dict(self.invocation()["environ"])
 
     def config_file(self, detected):
@@ -224,7 +224,7 @@ class Container(Host):
         return default if os.path.exists(default) else os.devnull
 
     def output(self, since):
-        # type: (float) -> List[str]
+        # type: (float) -> list[str]
         """Return the last lines of the container's log since a time; none if the engine fails to print them."""
         logs = self.engine.command(["logs", "--since", str(int(since)), "--tail", str(LOG_LINES), self.name])
         with_merged_streams = ["sh", "-c", '"$@" 2>&1', "sh"]
@@ -235,7 +235,7 @@ class Container(Host):
 
     @contextlib.contextmanager
     def network(self):
-        # type: () -> Iterator[None]
+        # type: () -> t.Iterator[None]
         """Move this thread into the server's network namespace. Raises a refused connection if the server is down."""
         # A published port would accept connections before the server does, and the container's address can change.
         server = self.server()
@@ -250,11 +250,11 @@ class Container(Host):
         return ""
 
     def account(self, program, service):
-        # type: (str, Dict[str, Any]) -> Any
+        # type: (str, dict[str, t.Any]) -> t.Any
         return self
 
     def run(self, argv, environ=None):
-        # type: (List[str], Optional[Dict[str, str]]) -> Any
+        # type: (list[str], t.Optional[dict[str, str]]) -> t.Any
         """Run a command as the server's user: in its container if that is possible, or else in a temporary one."""
         if not self.server():
             return ImageLauncher(self).run("", argv, environ)
@@ -268,12 +268,12 @@ class Container(Host):
         return result
 
     def tool(self, directory):
-        # type: (str) -> Callable[..., Any]
+        # type: (str) -> t.Callable[..., t.Any]
         as_root = ImageLauncher(self, {"account": (0, 0)})
         return functools.partial(as_root.run_tool, directory)
 
     def launcher(self, program, user, service):
-        # type: (str, str, Optional[str]) -> Any
+        # type: (str, str, t.Optional[str]) -> t.Any
         """Return an ImageLauncher: for a staged image if program is its record, or else for the server's image."""
         if not program.endswith(ENDING):
             return ImageLauncher(self)
@@ -304,12 +304,12 @@ class Container(Host):
         return self.own_user()[:1].isdigit()
 
     def program_of(self, package, unpack):
-        # type: (str, Callable[[], str]) -> str
+        # type: (str, t.Callable[[], str]) -> str
         """Return the staged image's record itself, which launcher() takes in place of a program."""
         return package
 
     def packaged_text(self, package, path, unpack):
-        # type: (str, str, Callable[[str, str], None]) -> str
+        # type: (str, str, t.Callable[[str, str], None]) -> str
         staged_image = ImageLauncher(self, read_json(package))
         return str(staged_image.run("", ["cat", path]).out)
 
@@ -323,7 +323,7 @@ def _exits_soon(process):
 
 @contextlib.contextmanager
 def network_of(pid):
-    # type: (int) -> Iterator[None]
+    # type: (int) -> t.Iterator[None]
     """Move this thread into the network namespace of a process."""
     with open("/proc/thread-self/ns/net") as own, open("/proc/{0}/ns/net".format(pid)) as other:
         _enter_namespace(other)
@@ -334,7 +334,7 @@ def network_of(pid):
 
 
 def _enter_namespace(namespace_file):
-    # type: (Any) -> None
+    # type: (t.Any) -> None
     libc = ctypes.CDLL(None, use_errno=True)
     if libc.setns(namespace_file.fileno(), 0) != 0:
         code = ctypes.get_errno()

@@ -16,18 +16,18 @@ import contextlib
 import json
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host.store import native
-from .._typing import Any, Dict, Iterator  # noqa: F401
 from .host import Host
 
 VARIABLE = "DBFLEET_CONTAINER"
 """The result selection of node_container. Steps pass it to every call that runs on the node."""
-_runtimes = {"": Host()}  # type: Dict[str, Host]
+_runtimes = {"": Host()}  # type: dict[str, Host]
 """By the value of VARIABLE."""
 
 
 def encode(selection):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return the value of VARIABLE for a selection, or "" for the host."""
     if not selection:
         return ""
@@ -49,7 +49,7 @@ def runtime():
 
 @contextlib.contextmanager
 def selected(selection):
-    # type: (Any) -> Iterator[None]
+    # type: (t.Any) -> t.Iterator[None]
     """Select a container for a while, in a module that works on several servers."""
     former = os.environ.get(VARIABLE, "")
     os.environ[VARIABLE] = encode(selection)

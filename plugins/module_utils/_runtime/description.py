@@ -20,8 +20,8 @@ import json
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs
-from .._typing import Any, Dict, List  # noqa: F401
 from .engine import ANONYMOUS, create_command, has_run_command, labels, name_of, networks_of, variables
 
 # The names of settings.
@@ -102,7 +102,7 @@ _VARIABLES_AT_START = (
 
 
 def settings(container):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     """Return the text of each setting that is not empty, by its name. A text can be secret: see is_public()."""
     named = _config_settings(container)
     named[NAME] = name_of(container)
@@ -118,7 +118,7 @@ def settings(container):
 
 
 def image_settings(image):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     """Return the settings that an image gives a container without any of its own."""
     config = dict(image["Config"])
     # Podman has the health check beside Config.
@@ -132,7 +132,7 @@ def image_settings(image):
 
 
 def differing(before, after, defaults_before, defaults_after):
-    # type: (Dict[str, str], Dict[str, str], Dict[str, str], Dict[str, str]) -> List[str]
+    # type: (dict[str, str], dict[str, str], dict[str, str], dict[str, str]) -> list[str]
     """Return the names of the settings that differ. One that each container has from its image is no difference."""
     names = []
     for name in sorted(set(before).union(after)):
@@ -155,7 +155,7 @@ def is_harmless(name):
 
 
 def fixed_mac_address(container, network):
-    # type: (Dict[str, Any], str) -> str
+    # type: (dict[str, t.Any], str) -> str
     """Return the MAC address that the operator gave a Docker container on a network, or "" if the engine chooses."""
     if _is_podman(container):
         return ""
@@ -173,14 +173,14 @@ def fixed_mac_address(container, network):
 
 
 def first_network(host_config):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return the network with which Docker creates a container, or a mode such as host."""
     mode = host_config.get("NetworkMode") or "default"
     return "bridge" if mode == "default" else str(mode)
 
 
 def _stored_endpoint(container, network):
-    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], str) -> dict[str, t.Any]
     """Return a container's endpoint on a network from Docker's own file, or {} if that cannot be read."""
     # A container that shares another's network, or has never run, does not show its directory.
     directory = os.path.dirname(container.get("HostnamePath") or "")
@@ -194,12 +194,12 @@ def _stored_endpoint(container, network):
 
 
 def _is_podman(container):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     return "OCIRuntime" in container
 
 
 def _text(value):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return one spelling of a value, which is "" for all that are empty."""
     value = _without_empty(value)
     if not value:
@@ -209,7 +209,7 @@ def _text(value):
 
 
 def _without_empty(value):
-    # type: (Any) -> Any
+    # type: (t.Any) -> t.Any
     """Return a value without the empty entries of its dictionaries, at any depth."""
     if isinstance(value, list):
         return [_without_empty(element) for element in value]
@@ -220,7 +220,7 @@ def _without_empty(value):
 
 
 def _config_settings(described):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     """Return the settings that both an image and a container have."""
     config = described["Config"]
     entry_point = config.get("Entrypoint") or ""
@@ -251,7 +251,7 @@ def _config_settings(described):
 
 
 def _other_fields(container):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     """Return a setting for each field of Config and HostConfig that no other function reads, and for the pod."""
     named = {}
     for field, value in _normalized_fields(container).items():
@@ -264,9 +264,9 @@ def _other_fields(container):
 
 
 def _normalized_fields(container):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the fields of Config and HostConfig, without what depends on the client or on the container's start."""
-    fields = dict(container["HostConfig"], Pod=container.get("Pod"))  # type: Dict[str, Any]
+    fields = dict(container["HostConfig"], Pod=container.get("Pod"))  # type: dict[str, t.Any]
     fields.update(container["Config"])
     if _is_podman(container):  # it adds its own and the image's
         fields["Annotations"] = _podman_values(container, "--annotation")
@@ -282,7 +282,7 @@ def _normalized_fields(container):
 
 
 def _is_limit_of_podman(container, name):
-    # type: (Dict[str, Any], str) -> bool
+    # type: (dict[str, t.Any], str) -> bool
     """Return whether the container's command leaves a limit to Podman, which may set it only at the start."""
     if not has_run_command(container) or name not in LIMITS_AT_START:
         return False
@@ -292,7 +292,7 @@ def _is_limit_of_podman(container, name):
 
 
 def _mounts(container):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     requests = {os.path.normpath(mount["Target"]): mount for mount in container["HostConfig"].get("Mounts") or ()}
     named = {}
     for mount in container["Mounts"]:
@@ -312,7 +312,7 @@ def _mounts(container):
 
 
 def _mount_source(mount):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     if mount["Type"] == "bind":
         return str(os.path.realpath(mount["Source"]))
     if mount["Type"] != "volume":
@@ -323,7 +323,7 @@ def _mount_source(mount):
 
 
 def _published_ports(container):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     named = {}
     for port, bindings in (container["HostConfig"].get("PortBindings") or {}).items():
         addresses = set()
@@ -338,7 +338,7 @@ def _published_ports(container):
 
 
 def _podman_chooses(container, port):
-    # type: (Dict[str, Any], str) -> bool
+    # type: (dict[str, t.Any], str) -> bool
     """Return whether Podman's recorded command leaves the host's port for a container's port open."""
     # Unlike Docker, Podman shows its choice as if it had been requested.
     if not _is_podman(container):
@@ -356,7 +356,7 @@ def _podman_chooses(container, port):
 
 
 def _networks(container):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     mode = first_network(container["HostConfig"])
     if mode.startswith("container:"):
         return {NETWORK_MODE: "that of another container"}
@@ -379,15 +379,15 @@ def _networks(container):
 
 
 def _podman_aliases(container):
-    # type: (Dict[str, Any]) -> List[str]
-    aliases = []  # type: List[str]
+    # type: (dict[str, t.Any]) -> list[str]
+    aliases = []  # type: list[str]
     for value in _podman_values(container, "--network-alias"):
         aliases += value.split(",")
     return aliases
 
 
 def _fixed_properties(container, network, endpoint):
-    # type: (Dict[str, Any], str, Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any], str, dict[str, t.Any]) -> list[str]
     """Return the addresses and options that were requested for a connection to a network."""
     properties = [
         fixed_mac_address(container, network),
@@ -402,7 +402,7 @@ def _fixed_properties(container, network, endpoint):
 
 
 def _podman_values(container, *spellings):
-    # type: (Dict[str, Any], *str) -> List[str]
+    # type: (dict[str, t.Any], *str) -> list[str]
     """Return the values of an option in the command that Podman has recorded, for one spelling after the other."""
     words = create_command(container)
     values = []
@@ -416,7 +416,7 @@ def _podman_values(container, *spellings):
 
 
 def _added_at_start(container):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """Return the variables that Podman adds when it starts a container, unless the container's command sets them."""
     if not _is_podman(container):
         return []

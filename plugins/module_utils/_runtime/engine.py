@@ -14,11 +14,11 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import procfs
 from .._host.command import PATH, Result, run_command
 from .._host.store import native
-from .._typing import Any, Dict, List, Optional, Set  # noqa: F401
 
 ENGINE_VARIABLE = re.compile(r"(DOCKER_(HOST|CONFIG)|CONTAINERS_\w+|REGISTRY_AUTH_FILE)$")
 """The variables of our own environment that an engine gets too."""
@@ -44,10 +44,10 @@ class Engine(object):
         own_path = os.environ.get("PATH")
         self.environ["PATH"] = own_path + ":" + PATH if own_path else PATH
         self.environ["HOME"] = os.path.expanduser("~")
-        self._secrets = set()  # type: Set[str]
+        self._secrets = set()  # type: set[str]
 
     def attempt(self, arguments, environ=None, data=None):
-        # type: (List[str], Optional[Dict[str, str]], Optional[str]) -> Result
+        # type: (list[str], t.Optional[dict[str, str]], t.Optional[str]) -> Result
         """Run the client, and return its result whatever the exit code. data is its standard input."""
         if data:
             data = to_text(data)
@@ -55,7 +55,7 @@ class Engine(object):
         return Result(result.rc, native(result.out), native(result.err))
 
     def call(self, arguments, environ=None):
-        # type: (List[str], Optional[Dict[str, str]]) -> str
+        # type: (list[str], t.Optional[dict[str, str]]) -> str
         """Run the client, and return its output. Raises FleetError if it fails."""
         result = self.attempt(arguments, environ)
         if result.rc:
@@ -63,7 +63,7 @@ class Engine(object):
         return result.out
 
     def command(self, arguments):
-        # type: (List[str]) -> List[str]
+        # type: (list[str]) -> list[str]
         """Return a command line that brings its own environment, and mixes no warnings into its output."""
         assignments = [name + "=" + value for name, value in sorted(self.environ.items())]
         return ["env"] + assignments + [self.name, "--log-level=error"] + arguments
@@ -87,7 +87,7 @@ class Engine(object):
         return procfs.mask_logins(text)
 
     def inspect(self, kind, name):
-        # type: (str, str) -> Dict[str, Any]
+        # type: (str, str) -> dict[str, t.Any]
         """Describe a container, image, volume or network. Raises FleetError if the engine fails.
 
         A container, image or volume that does not exist gives {}.
@@ -103,7 +103,7 @@ class Engine(object):
         return described
 
     def remember_secrets(self, container):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         environ = variables(container)
         for name, value in environ.items():
             if value and SECRET_NAME.search(name):
@@ -111,7 +111,7 @@ class Engine(object):
         self._secrets.update(_ERLANG_COOKIE.findall(" ".join(environ.values())))
 
     def containers(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Describe all containers, also the stopped ones."""
         # A container that is removed between the two commands can fail the second.
         for _attempt in range(_LIST_ATTEMPTS):
@@ -137,18 +137,18 @@ def quoted(*words):
 
 
 def name_of(container):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     return container["Name"].lstrip("/")
 
 
 def image_of(container):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return the reference from which a container was created."""
     return container.get("ImageName") or container["Config"]["Image"]
 
 
 def variables(described):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     """Return the environment variables of a container or an image."""
     environ = {}
     for entry in described["Config"].get("Env") or ():
@@ -159,31 +159,31 @@ def variables(described):
 
 
 def labels(described):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     return described["Config"].get("Labels") or {}
 
 
 def networks_of(container):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return a container's endpoint on each of its networks, by the network's name."""
     return container["NetworkSettings"].get("Networks") or {}
 
 
 def create_command(container):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """Return the words of the command that Podman has recorded for a container. Docker records none."""
     return container["Config"].get("CreateCommand") or []
 
 
 def has_run_command(container):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether Podman has recorded a run or create command. It has none after its API or kube play."""
     words = create_command(container)
     return "run" in words or "create" in words
 
 
 def pid_of(container):
-    # type: (Dict[str, Any]) -> int
+    # type: (dict[str, t.Any]) -> int
     """Return a container's first process, or 0 if the container does not run or does not exist."""
     if container and container["State"]["Running"]:
         return container["State"]["Pid"]

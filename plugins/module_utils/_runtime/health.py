@@ -13,7 +13,7 @@ __metaclass__ = type
 
 import collections
 
-from .._typing import Any, Dict, List, Optional  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 
 HEALTHY = "healthy"
 UNHEALTHY = "unhealthy"
@@ -29,13 +29,13 @@ Check = collections.namedtuple("Check", ["argv", "timeout", "interval", "start_p
 
 
 def check_of(described):
-    # type: (Dict[str, Any]) -> Optional[Check]
+    # type: (dict[str, t.Any]) -> t.Optional[Check]
     """Return the health check of a container or an image, or None. A container's description includes its image's."""
     return _check(_fields(described), described["Config"].get("Shell"))
 
 
 def successor_check(container, image, new_image):
-    # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> Optional[Check]
+    # type: (dict[str, t.Any], dict[str, t.Any], dict[str, t.Any]) -> t.Optional[Check]
     """Return the check that a container would have with another image: its own fields, and else the new image's."""
     inherited = _fields(image)
     fields = _fields(new_image)
@@ -52,7 +52,7 @@ def patience(check, longest):
 
 
 def engine_status(container):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return HEALTHY, UNHEALTHY or STARTING; or "" if the container has no check or does not run."""
     state = container.get("State") or {}
     if not state.get("Running") or not check_of(container):
@@ -62,14 +62,14 @@ def engine_status(container):
 
 
 def _fields(described):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the fields that a description states. Podman has those of an image beside its Config."""
     fields = described["Config"].get("Healthcheck") or described.get("Healthcheck") or {}
     return {name: value for name, value in fields.items() if value}
 
 
 def _check(fields, shell):
-    # type: (Dict[str, Any], Optional[List[str]]) -> Optional[Check]
+    # type: (dict[str, t.Any], t.Optional[list[str]]) -> t.Optional[Check]
     """Return the check that some fields give with the engines' defaults, or None if they have no command."""
     argv = _argv(fields.get("Test") or ["NONE"], shell or DEFAULT_SHELL)
     if not argv:
@@ -84,7 +84,7 @@ def _check(fields, shell):
 
 
 def _argv(test, shell):
-    # type: (List[str], List[str]) -> List[str]
+    # type: (list[str], list[str]) -> list[str]
     """Return the command of a check's field Test; [] if it turns the check off."""
     form = test[0].upper()
     words = test[1:]

@@ -20,9 +20,9 @@ import tempfile
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from .. import _annotations as t  # noqa: F401
 from .._host.command import TIMED_OUT
 from .._host.job import finish
-from .._typing import Any, Optional  # noqa: F401
 from .engine import quoted
 
 LONGEST_TIMEOUT = 60.0
@@ -36,13 +36,13 @@ SCRIPT = (
 
 
 def run_check(engine, name, check):
-    # type: (Any, str, Any) -> Optional[int]
+    # type: (t.Any, str, t.Any) -> t.Optional[int]
     """Return the exit code of a health.Check in a container, TIMED_OUT, or None if the engine cannot run it there."""
     command = engine.command(["exec", "--interactive", name, "/bin/sh"])
     with tempfile.TemporaryFile() as output, open(os.devnull, "wb") as nothing:
         client = subprocess.Popen(  # pylint: disable=ansible-bad-function
             command, bufsize=0, stdin=subprocess.PIPE, stdout=output, stderr=nothing, env={}, close_fds=True
-        )  # type: Any
+        )  # type: t.Any
         try:
             client.stdin.write(to_bytes(SCRIPT.format(quoted(*check.argv))))
         except EnvironmentError:  # the client has already failed

@@ -17,13 +17,13 @@ import resource
 import shutil
 import subprocess
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import procfs, service_info, unit_environment
 from .._host.account import Account, account_for, unit_groups
 from .._host.command import KILL_AFTER_SECONDS, run_command
 from .._host.start_needs import bind_error
 from .._limits import CONFIGURATION
-from .._typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Tuple  # noqa: F401
 from .layout import Layout
 
 THREAD_STACK = 1 << 20
@@ -40,7 +40,7 @@ class Limits(object):
     """
 
     def __init__(self, seconds, memory, rlimits=()):
-        # type: (int, int, Sequence[Tuple[int, float, float]]) -> None
+        # type: (int, int, t.Sequence[tuple[int, float, float]]) -> None
         self.seconds = seconds
         self.memory = memory
         self.rlimits = rlimits
@@ -52,21 +52,21 @@ class Host(object):
     def __init__(self):
         # type: () -> None
         self.layout = Layout()
-        self.selection = {}  # type: Dict[str, Any]
+        self.selection = {}  # type: dict[str, t.Any]
 
     def processes(self, program):
-        # type: (str) -> List[Dict[str, Any]]
+        # type: (str) -> list[dict[str, t.Any]]
         """Return the processes of a program in this runtime, as procfs.find() describes them."""
         return procfs.find(program)
 
     def descriptors(self, pid):
-        # type: (Any) -> Dict[str, str]
+        # type: (t.Any) -> dict[str, str]
         """Return the target of each descriptor of a process; none if it has exited."""
         targets = procfs.try_inspect(pid, "fd", procfs.descriptors) or {}
         return {descriptor: self._host_path_of(pid, path) for descriptor, path in targets.items()}
 
     def open_files(self, pid, proc="/proc"):
-        # type: (int, str) -> List[str]
+        # type: (int, str) -> list[str]
         """Return the files that a process has open or mapped. Raises EnvironmentError if it has exited."""
         return [self._host_path_of(pid, path) for path in procfs.open_files(pid, proc)]
 
@@ -76,12 +76,12 @@ class Host(object):
         return path
 
     def service(self, name):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Describe the server's service, in the form of service_info.service()."""
         return service_info.service(name, service_info.init_system(run_command), [], run_command)
 
     def next_variables(self, service, files):
-        # type: (str, List[str]) -> Dict[str, str]
+        # type: (str, list[str]) -> dict[str, str]
         """Return the environment of the server's next start. Without systemd, only the files count."""
         return unit_environment.at_next_start(service, run_command, files=files)
 
@@ -91,13 +91,13 @@ class Host(object):
         return detected
 
     def output(self, since):
-        # type: (float) -> Optional[List[str]]
+        # type: (float) -> t.Optional[list[str]]
         """Return the server's last lines of output, or None if the runtime does not keep them."""
         return None  # noqa: RET501 (mypy wants the value)
 
     @contextlib.contextmanager
     def network(self):
-        # type: () -> Iterator[None]
+        # type: () -> t.Iterator[None]
         """Sockets that this thread creates in the context belong to the server's network."""
         yield
 
@@ -107,27 +107,27 @@ class Host(object):
         return bind_error(host)
 
     def account(self, program, service):
-        # type: (str, Dict[str, Any]) -> Any
+        # type: (str, dict[str, t.Any]) -> t.Any
         """Return an object whose run() runs a command as the server's user."""
         return account_for(program, service)
 
     def tool(self, directory):
-        # type: (str) -> Callable[..., Any]
+        # type: (str) -> t.Callable[..., t.Any]
         """Return a function like run_command() for the installed programs, which may write to a directory."""
         return run_command
 
     def launcher(self, program, user, service):
-        # type: (str, str, Optional[str]) -> Any
+        # type: (str, str, t.Optional[str]) -> t.Any
         """Return the Launcher for an installed program, or for a result of program_of()."""
         return Launcher(program, user, service)
 
     def program_of(self, package, unpack):
-        # type: (str, Callable[[], str]) -> str
+        # type: (str, t.Callable[[], str]) -> str
         """Return a staged version's program. unpack() returns its path after unpacking the package."""
         return unpack()
 
     def packaged_text(self, package, path, unpack):
-        # type: (str, str, Callable[[str, str], None]) -> str
+        # type: (str, str, t.Callable[[str, str], None]) -> str
         """Return a file as a staged version has it. unpack(package, directory) is the package format's."""
         directory = package + ".unpacked"
         try:
@@ -143,11 +143,11 @@ class Host(object):
 class Launcher(object):
     """Runs a version's program as the server's user, with a directory of its own."""
 
-    successor = None  # type: Any
+    successor = None  # type: t.Any
     """For a staged image, how its entry point starts the server. A package leaves that to the service."""
 
     def __init__(self, program, user, service):
-        # type: (str, str, Optional[str]) -> None
+        # type: (str, str, t.Optional[str]) -> None
         try:
             entry = pwd.getpwnam(user)
         except KeyError:
@@ -170,7 +170,7 @@ class Launcher(object):
 
     @contextlib.contextmanager
     def handed_over(self, directory):
-        # type: (str) -> Iterator[str]
+        # type: (str) -> t.Iterator[str]
         """Yield the path at which a program that starts now can use a directory. Only root may enter its parents."""
         descriptor = os.open(directory, os.O_RDONLY)
         fcntl.fcntl(descriptor, fcntl.F_SETFD, 0)  # the program inherits it
@@ -178,12 +178,12 @@ class Launcher(object):
         os.close(descriptor)
 
     def run(self, directory, argv, environ=None):
-        # type: (str, List[str], Optional[Dict[str, str]]) -> Any
+        # type: (str, list[str], t.Optional[dict[str, str]]) -> t.Any
         """Run a command to its end, and return the result. Only a container needs to know the directory."""
         return run_command(argv, environ, account=self)
 
     def start(self, directory, argv, environ, output, limits):
-        # type: (str, List[str], Dict[str, str], Any, Limits) -> Any
+        # type: (str, list[str], dict[str, str], t.Any, Limits) -> t.Any
         """Start a command within some limits, and return its Popen. output: an open file."""
         if limits.seconds:
             argv = ["timeout", "-k", str(KILL_AFTER_SECONDS), str(limits.seconds)] + argv

@@ -24,13 +24,13 @@ import uuid
 
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
+from .. import _annotations as t  # noqa: F401
 from .._host import files, links, procfs
 from .._host.account import Account
 from .._host.activity import io_mebibytes
 from .._host.command import TIMED_OUT, Result
 from .._host.job import finish, monotonic, wait_until
 from .._host.progress import Deadline
-from .._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from . import view
 from .engine import (
     Engine,  # noqa: F401
@@ -61,7 +61,7 @@ _SHELL_NAME = re.compile(r"[A-Za-z_]\w*\Z")
 
 
 def script(argv, environ):
-    # type: (List[str], Dict[str, str]) -> str
+    # type: (list[str], dict[str, str]) -> str
     """Return a shell script that runs a command with some variables. A name that no shell takes is left out."""
     text = ""
     for name in sorted(environ):
@@ -78,7 +78,7 @@ class ImageLauncher(object):
     """
 
     def __init__(self, container, image=None, successor=None, has_network=True):
-        # type: (Any, Optional[Dict[str, Any]], Any, bool) -> None
+        # type: (t.Any, t.Optional[dict[str, t.Any]], t.Any, bool) -> None
         self._container = container
         self._has_network = has_network
         self.successor = successor
@@ -102,7 +102,7 @@ class ImageLauncher(object):
 
     @contextlib.contextmanager
     def handed_over(self, directory):
-        # type: (str) -> Iterator[str]
+        # type: (str) -> t.Iterator[str]
         """Give a directory to the program's user, and yield the path at which the program finds it."""
         uid = self.account.uid
         gid = self.account.gid
@@ -132,7 +132,7 @@ class ImageLauncher(object):
         return "ns:/proc/{0}/ns/net".format(server.pid)
 
     def _volumes(self, directory):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the server's mounts and secrets as read-only volumes, and a directory, if any, as a writable one."""
         layout = self._container.layout
         volumes = []
@@ -148,7 +148,7 @@ class ImageLauncher(object):
         return volumes
 
     def _options(self, directory):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the engine's arguments for a temporary container, up to the image."""
         volumes = self._volumes(directory)
         options = TEMPORARY + [
@@ -162,33 +162,33 @@ class ImageLauncher(object):
         return options
 
     def _with_server_paths(self, argv):
-        # type: (List[str]) -> List[str]
+        # type: (list[str]) -> list[str]
         """Return a command with the container's paths in place of the host's."""
         return [self._container.layout.server_path(word) for word in argv]
 
     def prefix(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the words before a command that needs no input and no network."""
         arguments = [word for word in self._options("") if not word.startswith(("--interactive", "--network"))]
         arguments += ["--network=none", self._image_id, "-c", 'exec "$@"', "sh"]
         return list(self._container.engine.command(arguments))
 
     def run(self, directory, argv, environ=None):
-        # type: (str, List[str], Optional[Dict[str, str]]) -> Any
+        # type: (str, list[str], t.Optional[dict[str, str]]) -> t.Any
         """Run a command to its end, and return the result. directory: the writable one, or ""."""
         arguments = self._options(directory) + [self._image_id]
         text = script(self._with_server_paths(argv), environ or {})
         return self._container.engine.attempt(arguments, data=text)
 
     def start(self, directory, argv, environ, output, limits):
-        # type: (str, List[str], Dict[str, str], Any, Limits) -> Process
+        # type: (str, list[str], dict[str, str], t.Any, Limits) -> Process
         """Start a command that ends with this process at the latest. Of the limits, only the memory applies."""
         argv = self._with_server_paths(argv)
         arguments = self._options(directory) + [self._image_id]
         return start_supervised(self._container.engine, arguments, argv, environ, output, limits.memory)
 
     def run_tool(self, directory, argv, stall_timeout=None):
-        # type: (str, List[str], Optional[float]) -> Result
+        # type: (str, list[str], t.Optional[float]) -> Result
         """Run a command that begins with timeout -k SECONDS SECONDS. The result has all of its output in err.
 
         The second number limits the total time. If it is 0, stall_timeout limits the time without I/O.
@@ -209,7 +209,7 @@ class ImageLauncher(object):
 
 
 def _usable_image(container, current_id):
-    # type: (Any, str) -> str
+    # type: (t.Any, str) -> str
     """Return the id of the server's image, or of a staged one if the server is down and its image is gone."""
     if container.server():
         return current_id
@@ -222,7 +222,7 @@ def _usable_image(container, current_id):
 
 
 def start_supervised(engine, arguments, argv, environ, output, memory=0):
-    # type: (Engine, List[str], List[str], Dict[str, str], Any, int) -> Process
+    # type: (Engine, list[str], list[str], dict[str, str], t.Any, int) -> Process
     """Start a command in a temporary container, so that it ends with this process at the latest.
 
     arguments: those of the engine for the container. memory: the limit in bytes, or 0 for none.
@@ -248,7 +248,7 @@ class Process(object):
     """
 
     def __init__(self, client, text, mark):
-        # type: (Any, str, str) -> None
+        # type: (t.Any, str, str) -> None
         self._client = client
         self.wait = client.wait
         client.stdin.write(to_bytes(text))
@@ -266,7 +266,7 @@ class Process(object):
         return 0
 
     def poll(self):
-        # type: () -> Optional[int]
+        # type: () -> t.Optional[int]
         code = self._client.poll()
         return -signal.SIGKILL if code == KILLED else code
 

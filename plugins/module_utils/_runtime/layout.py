@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import posixpath
 
-from .._typing import Any, Dict, Sequence  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 
 
 def is_below(path, top):
@@ -27,20 +27,20 @@ class Layout(object):
     """
 
     def __init__(self, mounts=(), root=""):
-        # type: (Sequence[Dict[str, Any]], str) -> None
+        # type: (t.Sequence[dict[str, t.Any]], str) -> None
         self.mounts = mounts
         self.root = root
 
     @classmethod
     def of(cls, selection):
-        # type: (Dict[str, Any]) -> Layout
+        # type: (dict[str, t.Any]) -> Layout
         """Return the layout of a selection: that result of node_container, or {} for the host."""
         return cls(selection.get("mounts", ()), selection.get("root", ""))
 
     def mount_of(self, path, side="source"):
-        # type: (str, str) -> Dict[str, Any]
+        # type: (str, str) -> dict[str, t.Any]
         """Return the innermost mount that has a path, or {}. side: source for a host path, target for a server's."""
-        innermost = {}  # type: Dict[str, Any]
+        innermost = {}  # type: dict[str, t.Any]
         for mount in self.mounts:
             if not is_below(path, mount[side]):
                 continue

@@ -11,8 +11,8 @@ __metaclass__ = type
 import collections
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs
-from .._typing import Any, Dict, List, Sequence  # noqa: F401
 from .engine import create_command
 
 SHARED = "container:"
@@ -27,13 +27,13 @@ port is the container's, as in "8086/tcp". is_chosen: the engine chose host_port
 
 
 def borrows_network(container):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether a container's addresses and ports belong to another one, as in a pod."""
     return bool(container["HostConfig"]["NetworkMode"].startswith(SHARED))
 
 
 def network_owner(engine, container):
-    # type: (Any, Dict[str, Any]) -> Dict[str, Any]
+    # type: (t.Any, dict[str, t.Any]) -> dict[str, t.Any]
     """Return the container that has this one's addresses, names and published ports; itself if the other is gone."""
     if not borrows_network(container):
         return container
@@ -42,7 +42,7 @@ def network_owner(engine, container):
 
 
 def bindings(engine, owner, files):
-    # type: (Any, Dict[str, Any], Sequence[str]) -> List[Binding]
+    # type: (t.Any, dict[str, t.Any], t.Sequence[str]) -> list[Binding]
     """Return the published ports of a running container. files: those that define it."""
     bound = []
     for port, entries in (owner["NetworkSettings"].get("Ports") or {}).items():
@@ -59,13 +59,13 @@ def bindings(engine, owner, files):
 
 
 def _docker_chose(owner, port, host_port):
-    # type: (Dict[str, Any], str, int) -> bool
+    # type: (dict[str, t.Any], str, int) -> bool
     requests = (owner["HostConfig"].get("PortBindings") or {}).get(port) or ()
     return str(host_port) not in [request.get("HostPort") for request in requests]
 
 
 def _podman_chose(engine, owner, host_port, files):
-    # type: (Any, Dict[str, Any], int, Sequence[str]) -> bool
+    # type: (t.Any, dict[str, t.Any], int, t.Sequence[str]) -> bool
     """Return whether a host port is an ephemeral one that no command or file names, alone or in a range."""
     # Podman shows its own choice as if it had been requested, so its description does not tell.
     first, last = procfs.read_text("/proc/sys/net/ipv4/ip_local_port_range").split() or DEFAULT_EPHEMERAL_PORTS

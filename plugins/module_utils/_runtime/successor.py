@@ -16,8 +16,8 @@ __metaclass__ = type
 import collections
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host.store import make_dir, read_json, replace, write_json
-from .._typing import Any, Dict, List, Optional  # noqa: F401
 from .engine import variables
 from .layout import Layout  # noqa: F401
 
@@ -34,7 +34,7 @@ def _record_path(directory, image_id):
 
 
 def paths_of(directory, image_id):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return an image's record, and the directory with the copy of its configuration."""
     path = _record_path(directory, image_id)
     return [path, path + ".d"]
@@ -51,7 +51,7 @@ def save(directory, image_id, start, config_content):
 
 
 def _load(path):
-    # type: (str) -> Optional[Start]
+    # type: (str) -> t.Optional[Start]
     record = read_json(path)
     if not record:
         return None
@@ -66,7 +66,7 @@ def _config_copy(record_path, start):
 
 
 def of(container, staged_path):
-    # type: (Any, str) -> Successor
+    # type: (t.Any, str) -> Successor
     """Return what the server will get from a staged image. container: the runtime."""
     directory = os.path.dirname(staged_path)
     running_image = container.described().image
@@ -90,7 +90,7 @@ def of(container, staged_path):
 
 
 def _merged(running, target, now):
-    # type: (Dict[str, str], Dict[str, str], Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str], dict[str, str], dict[str, str]) -> dict[str, str]
     """Return the variables of the target's record, with the changes since the running image's record.
 
     The operator may have changed the container's own variables between an upgrade and its rollback.

@@ -23,10 +23,10 @@ import io
 import os
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._host import files, links, procfs
 from .._host.paths import list_dir
 from .._host.store import make_dir
-from .._typing import Dict, Iterator, List, Set  # noqa: F401
 from .layout import (
     Layout,  # noqa: F401
     is_below,
@@ -47,7 +47,7 @@ _Copy = collections.namedtuple("_Copy", ["content", "owner"])
 
 @contextlib.contextmanager
 def locked(directory):
-    # type: (str) -> Iterator[None]
+    # type: (str) -> t.Iterator[None]
     """Hold an exclusive lock on a directory, after waiting for any other holder."""
     descriptor = os.open(directory, os.O_RDONLY)
     try:
@@ -64,11 +64,11 @@ def root_of(pid):
 
 
 def refresh(layout, pid, directories):
-    # type: (Layout, int, List[str]) -> None
+    # type: (Layout, int, list[str]) -> None
     """Make the view show a server's mounts, the files in its configuration directories, and the files that it names."""
     root = root_of(pid)
     process = procfs.process(pid)
-    paths = []  # type: List[str]
+    paths = []  # type: list[str]
     for directory in directories:
         paths += _files(root, directory)
     for _step in range(NAMING_STEPS):
@@ -82,7 +82,7 @@ def refresh(layout, pid, directories):
 
 
 def copies(root):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the server's paths of the files in a view that are not mounted."""
     return sorted(path for path in _entries(root) if not os.path.islink(root + path))
 
@@ -110,7 +110,7 @@ def is_small_file(path):
 
 
 def _entries(root):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the server's paths of the files and links in a view."""
     entries = []
     for parent, directories, names in os.walk(root):
@@ -122,11 +122,11 @@ def _entries(root):
 
 
 def _files(root, path, levels=DIRECTORY_LEVELS):
-    # type: (str, str, int) -> List[str]
+    # type: (str, str, int) -> list[str]
     """Return the container's paths of the small files at a path, or up to some levels below it."""
     source = inside(root, path)
     if os.path.isdir(source) and levels:
-        paths = []  # type: List[str]
+        paths = []  # type: list[str]
         for name in os.listdir(source):
             paths += _files(root, os.path.join(path, name), levels - 1)
         return paths
@@ -136,15 +136,15 @@ def _files(root, path, levels=DIRECTORY_LEVELS):
 
 
 def _named_files(pid, paths):
-    # type: (int, List[str]) -> Set[str]
+    # type: (int, list[str]) -> set[str]
     """Return the existing files that some files of a container name, or the arguments or variables of its server."""
     root = root_of(pid)
     sources = [inside(root, path) for path in paths]
     sources += ["/proc/{0}/{1}".format(pid, name) for name in ("cmdline", "environ")]
-    named = set()  # type: Set[str]
+    named = set()  # type: set[str]
     for source in sources:
         named.update(NAMED_FILE.findall(procfs.read_text(source)))
-    existing = set()  # type: Set[str]
+    existing = set()  # type: set[str]
     for path in named:
         existing.update(_files(root, os.path.normpath(path)))
     return existing
@@ -158,7 +158,7 @@ def _read(path):
 
 
 def _links(layout, path):
-    # type: (Layout, str) -> Dict[str, str]
+    # type: (Layout, str) -> dict[str, str]
     """Return the links that the view needs at a container's path and below it: the host's path for each."""
     source = layout.host_path(path) if layout.mount_of(path, "target") else ""
     targets = [mount["target"] for mount in layout.mounts]
@@ -170,14 +170,14 @@ def _links(layout, path):
     names = {os.path.relpath(target, path).partition("/")[0] for target in inner_targets}
     if source:
         names.update(list_dir(source))
-    linked = {}  # type: Dict[str, str]
+    linked = {}  # type: dict[str, str]
     for name in names:
         linked.update(_links(layout, os.path.join(path, name)))
     return linked
 
 
 def _write(root, copied, linked):
-    # type: (str, Dict[str, _Copy], Dict[str, str]) -> None
+    # type: (str, dict[str, _Copy], dict[str, str]) -> None
     """Make a view have exactly these copies and links. Those that are right already stay."""
     # Links are corrected before any copy is written, so that nothing is written through a stale one.
     for path in _entries(root):

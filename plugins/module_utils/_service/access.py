@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import re
 
-from .._typing import Optional  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 
 _RESTRICTS_IF_TRUE = re.compile(
     r"(auth|https|tls|hardening)-enabled$"
@@ -27,7 +27,7 @@ _DECIDES_WHO_ENTERS = re.compile(
 
 
 def may_widen(name, value):
-    # type: (str, Optional[str]) -> bool
+    # type: (str, t.Optional[str]) -> bool
     """Return whether changing a setting of InfluxDB or CouchDB to a value can widen access."""
     if _RESTRICTS_IF_TRUE.search(name):
         return value != "true"

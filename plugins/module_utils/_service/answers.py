@@ -22,13 +22,13 @@ __metaclass__ = type
 import collections
 import time
 
+from .. import _annotations as t
 from .._errors import FleetError, name_list, problem_of
 from .._host.store import native
 from .._text import plural
-from .._typing import Any, Callable, Dict, Iterator, List, Sequence, Tuple  # noqa: F401
 
-Answer = Dict[str, str]
-Request = Dict[str, Any]
+Answer = t.Dict[str, str]
+Request = t.Dict[str, t.Any]
 
 KIND = "answers"
 DATABASES = "database list"
@@ -58,12 +58,12 @@ class Source(object):
     """A product's reads. Each method may raise FleetError."""
 
     def choose(self):
-        # type: () -> Iterator[Read]
+        # type: () -> t.Iterator[Read]
         """Yield a few bounded reads, the most important first."""
         raise NotImplementedError
 
     def samples(self):
-        # type: () -> List[Sample]
+        # type: () -> list[Sample]
         """Return the samples to record. One that is slow or fails does not displace the others."""
         return [Sample(self.choose(), SECONDS)]
 
@@ -78,22 +78,22 @@ class Source(object):
         raise NotImplementedError
 
     def mark(self, request):
-        # type: (Request) -> Any
+        # type: (Request) -> t.Any
         """Return the state from which explain() can later tell what clients did. It is taken before the answer."""
 
     def explain(self, recorded, loss):
-        # type: (Dict[str, Any], Loss) -> str
+        # type: (dict[str, t.Any], Loss) -> str
         """Return why an answer differs. recorded has the read's request, mark and earlier answer."""
         return UNEXPLAINED
 
     def accepted_by(self, request):
-        # type: (Request) -> Sequence[str]
+        # type: (Request) -> t.Sequence[str]
         """Return the ids of the findings that announce a loss in a read."""
         return ()
 
 
 def spread(items, count):
-    # type: (Sequence[Any], int) -> List[Any]
+    # type: (t.Sequence[t.Any], int) -> list[t.Any]
     """Return at most count items, evenly spaced from the first to the last."""
     if len(items) <= count:
         return list(items)
@@ -102,13 +102,13 @@ def spread(items, count):
 
 
 def record(source, clock=time.time):
-    # type: (Source, Callable[[], float]) -> Dict[str, Any]
+    # type: (Source, t.Callable[[], float]) -> dict[str, t.Any]
     """Return the reads with their answers, the errors of those that got none, and whether the server was_empty.
 
     An empty answer is left out.
     """
-    reads_by_name = collections.OrderedDict()  # type: Dict[str, Dict[str, Any]]
-    errors = []  # type: List[str]
+    reads_by_name = collections.OrderedDict()  # type: dict[str, dict[str, t.Any]]
+    errors = []  # type: list[str]
     for sample in source.samples():
         reads, sample_errors = _record_sample(source, sample, clock)
         reads_by_name.update((read["name"], read) for read in reads)
@@ -126,7 +126,7 @@ def _is_empty(source):
 
 
 def _record_sample(source, sample, clock):
-    # type: (Source, Sample, Callable[[], float]) -> Tuple[List[Dict[str, Any]], List[str]]
+    # type: (Source, Sample, t.Callable[[], float]) -> tuple[list[dict[str, t.Any]], list[str]]
     begun = clock()
     reads = []
     errors = []
@@ -149,7 +149,7 @@ def _record_sample(source, sample, clock):
 
 
 def has_data(reads):
-    # type: (List[Dict[str, Any]]) -> bool
+    # type: (list[dict[str, t.Any]]) -> bool
     """Return whether recorded reads cover more than the names of the databases."""
     return any(read["name"] != DATABASES for read in reads)
 
@@ -161,11 +161,11 @@ class Comparison(object):
     """
 
     def __init__(self, reads):
-        # type: (List[Dict[str, Any]]) -> None
+        # type: (list[dict[str, t.Any]]) -> None
         self._reads = reads
         # By name, the latest result of each read that was sent, and the cause of each that differs.
-        self._results = {}  # type: Dict[str, str]
-        self._causes = {}  # type: Dict[str, str]
+        self._results = {}  # type: dict[str, str]
+        self._causes = {}  # type: dict[str, str]
 
     def ask(self, source):
         # type: (Source) -> None
@@ -188,7 +188,7 @@ class Comparison(object):
         return was_sent and self._causes.get(name) != UNEXPLAINED
 
     def sides(self):
-        # type: () -> Tuple[Dict[str, str], Dict[str, str]]
+        # type: () -> tuple[dict[str, str], dict[str, str]]
         """Return the kind for the observations before and after the change, without the reads of unknown result."""
         known = [read for read in self._reads if self._causes.get(read["name"]) not in UNKNOWN]
         before = {read["name"]: _amount(read) for read in known}
@@ -201,7 +201,7 @@ class Comparison(object):
         return self._causes.get(name) == BY_CLIENT
 
     def unchecked(self, was_empty):
-        # type: (bool) -> List[str]
+        # type: (bool) -> list[str]
         """Return a sentence for each reason why the results of reads are unknown."""
         sentences = []
         if not was_empty and not has_data(self._reads):
@@ -213,7 +213,7 @@ class Comparison(object):
         return sentences
 
     def announced(self, source, accepted):
-        # type: (Source, Sequence[str]) -> List[Dict[str, str]]
+        # type: (Source, t.Sequence[str]) -> list[dict[str, str]]
         """Return the announcements of the reads whose loss the operator has accepted through another finding."""
         announcements = []
         for read in self._reads:
@@ -224,7 +224,7 @@ class Comparison(object):
 
 
 def _loss(source, read):
-    # type: (Source, Dict[str, Any]) -> Loss
+    # type: (Source, dict[str, t.Any]) -> Loss
     """Send a recorded read again, and return what its answer has lost."""
     earlier = read["answer"]
     try:
@@ -237,7 +237,7 @@ def _loss(source, read):
 
 
 def _cause(source, read, loss):
-    # type: (Source, Dict[str, Any], Loss) -> str
+    # type: (Source, dict[str, t.Any], Loss) -> str
     try:
         return source.explain(read, loss)
     except (FleetError, EnvironmentError):  # evidence that cannot be read excuses nothing
@@ -245,7 +245,7 @@ def _cause(source, read, loss):
 
 
 def _amount(read):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return the size of a recorded answer as text, such as "3 points"."""
     return plural(len(read["answer"]), read["noun"])
 

@@ -26,13 +26,13 @@ __metaclass__ = type
 import os
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._clients.comparison import look_again
 from .._clients.usage import new_usage
 from .._errors import FleetError, problem_of
 from .._host import lock, procfs
 from .._host.store import make_dir, read_json, write_json
 from .._runtime.current import runtime
-from .._typing import Any, Dict, List, Type  # noqa: F401
 from .._verdict import accepted_ids
 from . import answers, client_watch, rule
 from .observer import (
@@ -49,7 +49,7 @@ PAUSE = 0.5
 
 
 def predict(observer_class, params, _check_mode):
-    # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (type[Observer], dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return the findings for a change to params["target"], and what they announce."""
     observer = observer_class(params, {})
     now = observer.observe()
@@ -62,7 +62,7 @@ def predict(observer_class, params, _check_mode):
 
 
 def survey(observer_class, params, _check_mode):
-    # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (type[Observer], dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return only how clients use the service, and what any restart would break."""
     try:
         observer = observer_class(params, {})
@@ -73,7 +73,7 @@ def survey(observer_class, params, _check_mode):
 
 
 def _client_reader(observer, observation):
-    # type: (Observer, Dict[str, Any]) -> Any
+    # type: (Observer, dict[str, t.Any]) -> t.Any
     """Return the Reader of the clients, or None if none is wanted or the server's process was not found."""
     if observer.params.get("clients") and observer.processes:
         return observer.client_reader(observation)
@@ -81,7 +81,7 @@ def _client_reader(observer, observation):
 
 
 def _usage(observer, observation, for_plan=True):
-    # type: (Observer, Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (Observer, dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return how clients use the service, or {} if the option clients is not set."""
     options = observer.params.get("clients")
     if not options:
@@ -99,7 +99,7 @@ def _usage(observer, observation, for_plan=True):
 
 
 def _before_upgrade(path):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return when an upgrade was verified and the uses from before it, given its baseline. Without one, return {}."""
     try:
         usage = read_json(path).get("usage") or {}
@@ -113,7 +113,7 @@ def _before_upgrade(path):
 
 
 def record(observer_class, params, check_mode):
-    # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (type[Observer], dict[str, t.Any], bool) -> dict[str, t.Any]
     """Save the baseline."""
     earlier = _read(params)
     observer = observer_class(params, {})
@@ -150,7 +150,7 @@ def record(observer_class, params, check_mode):
 
 
 def _container_observer(observer):
-    # type: (Observer) -> Any
+    # type: (Observer) -> t.Any
     """Return the observer of the server's container, or None."""
     if not runtime().selection:
         return None
@@ -160,7 +160,7 @@ def _container_observer(observer):
 
 
 def _observe(observer, container):
-    # type: (Observer, Any) -> Dict[str, Any]
+    # type: (Observer, t.Any) -> dict[str, t.Any]
     """Return the product's observation, with the container's kinds if there is an observer for them."""
     observation = observer.observe()
     if container:
@@ -169,7 +169,7 @@ def _observe(observer, container):
 
 
 def _record_container(container, baseline, params, check_mode):
-    # type: (Any, Dict[str, Any], Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (t.Any, dict[str, t.Any], dict[str, t.Any], bool) -> dict[str, t.Any]
     """Bring the container in a baseline up to date, unless the change since then was never verified."""
     if not (container and baseline and baseline["verified"]):
         return {"changed": False}
@@ -185,7 +185,7 @@ def _record_container(container, baseline, params, check_mode):
 
 
 def _record_answers(observer, observation):
-    # type: (Observer, Dict[str, Any]) -> Any
+    # type: (Observer, dict[str, t.Any]) -> t.Any
     """Return the result of answers.record(), or None if the product has no reads or the node is out of service."""
     if observation.get("deferred"):
         return None
@@ -196,7 +196,7 @@ def _record_answers(observer, observation):
 
 
 def _awaits_verification(earlier, observation, params):
-    # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any], dict[str, t.Any]) -> bool
     """Return whether a swap has restarted the server since an earlier baseline, and no comparison has passed."""
     if not earlier or earlier["verified"]:
         return False
@@ -204,12 +204,12 @@ def _awaits_verification(earlier, observation, params):
 
 
 def _swap_has_begun(params):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     return os.path.exists(os.path.join(params["backup_dir"], "swap", "before.json"))
 
 
 def reopen(_observer_class, params, check_mode):
-    # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (type[Observer], dict[str, t.Any], bool) -> dict[str, t.Any]
     """Make another comparison with the same baseline due, without observing the service."""
     baseline = _read(params)
     was_verified = bool(baseline.get("verified"))
@@ -219,7 +219,7 @@ def reopen(_observer_class, params, check_mode):
 
 
 def compare(observer_class, params, check_mode):
-    # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (type[Observer], dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return the comparison with the baseline. A difference counts if it persists."""
     baseline = _read(params)
     if not baseline:
@@ -256,13 +256,13 @@ def compare(observer_class, params, check_mode):
 
 
 def check_clients(options, observer_of):
-    # type: (Dict[str, Any], Any) -> Dict[str, str]
+    # type: (dict[str, t.Any], t.Any) -> dict[str, str]
     """Return the result of client_watch.check() for the baseline in options["backup_dir"]."""
     return client_watch.check(_read(options), options, observer_of)
 
 
 def _compare_without_baseline(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return the comparison record if there is no baseline. It objects if the server may have been changed."""
     is_unreadable = os.path.exists(os.path.join(params["backup_dir"], NAME))
     may_have_changed = params.get("restarted") or _swap_has_begun(params) or is_unreadable
@@ -274,7 +274,7 @@ def _compare_without_baseline(params, check_mode):
 
 
 def _compare_clients(result, reader, usage, since):
-    # type: (Dict[str, Any], Any, Dict[str, Any], float) -> None
+    # type: (dict[str, t.Any], t.Any, dict[str, t.Any], float) -> None
     """Add to a comparison record what became of the clients in an earlier usage."""
     if not reader or not usage:
         gap = "Could not check whether clients are served after the change: their requests were not read"
@@ -288,7 +288,7 @@ def _compare_clients(result, reader, usage, since):
 
 
 def _latest_usage(baseline, params):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
     """Return the latest record of the clients from before the change, or {}."""
     from_preflight = params["clients"].get("earlier")
     usages = [usage for usage in (baseline.get("usage"), from_preflight) if usage]
@@ -298,7 +298,7 @@ def _latest_usage(baseline, params):
 
 
 def _judge(observer, container, baseline, after, reads):
-    # type: (Observer, Any, Dict[str, Any], Dict[str, Any], answers.Comparison) -> Dict[str, Any]
+    # type: (Observer, t.Any, dict[str, t.Any], dict[str, t.Any], answers.Comparison) -> dict[str, t.Any]
     """Repeat the reads, and compare them and an observation with the baseline."""
 
     def is_edit(difference):
@@ -325,7 +325,7 @@ def _judge(observer, container, baseline, after, reads):
 
 
 def _add_answers(observer, recorded, reads, before, after):
-    # type: (Observer, Dict[str, Any], answers.Comparison, Observation, Observation) -> List[Announcement]
+    # type: (Observer, dict[str, t.Any], answers.Comparison, Observation, Observation) -> list[Announcement]
     """Repeat the recorded reads, and add the kind answers to the observations. Return the announced losses."""
     source = None
     if not after.get("deferred"):
@@ -346,7 +346,7 @@ def _add_answers(observer, recorded, reads, before, after):
 
 
 def _recorded_answers(baseline):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the result of answers.record(), or {} if the baseline has none."""
     recorded = baseline.get("answers") or {}
     if "reads" not in recorded or "errors" not in recorded:
@@ -355,7 +355,7 @@ def _recorded_answers(baseline):
 
 
 def _add_failed_reads(before, recorded):
-    # type: (Dict[str, Any], Dict[str, Any]) -> None
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> None
     """Add the reads that failed before the change to its observation."""
     sentences = ["Could not check a read that failed before the change: " + error for error in recorded["errors"]]
     # Clients got no answer to them either, but without any answer nothing is known.
@@ -366,7 +366,7 @@ def _add_failed_reads(before, recorded):
 
 
 def _read(params):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the baseline, or {} if there is none with an observation."""
     path = os.path.join(params["backup_dir"], NAME)
     baseline = read_json(path)
@@ -378,7 +378,7 @@ def _read(params):
 
 
 def _write(params, content):
-    # type: (Dict[str, Any], Dict[str, Any]) -> None
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> None
     make_dir(params["backup_dir"])
     write_json(os.path.join(params["backup_dir"], NAME), content, durable=True)
 

@@ -19,12 +19,12 @@ __metaclass__ = type
 
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._clients.rejections import Rejections, expected_uses
 from .._clients.usage import listing, served
 from .._clients.verdict import subject_of
 from .._errors import FleetError, problem_of
 from .._evidence import NOT_RECORDED
-from .._typing import Any, Callable, Dict, List  # noqa: F401
 from .._verdict import accepted_ids
 
 OPTIONS = ("product", "service", "program", "config", "url", "certificate", "validate_certs", "ca_path", "timeout")
@@ -42,7 +42,7 @@ ANONYMOUS = "anonymous"
 
 
 def new_watch(params, comparison, usage, reader):
-    # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any], Any) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any], dict[str, t.Any], t.Any) -> dict[str, t.Any]
     """Return the member "watch", given the options and the result of node_service, and the usage before the change."""
     lost_logins = ""
     if set(accepted_ids(params["accept"])).intersection(LOGIN_BLOCKERS):
@@ -61,7 +61,7 @@ def new_watch(params, comparison, usage, reader):
 
 
 def check(baseline, options, observer_of):
-    # type: (Dict[str, Any], Dict[str, Any], Callable[[str], Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any], t.Callable[[str], t.Any]) -> dict[str, t.Any]
     """Return the result clients of node_health_info, given its option of that name.
 
     Its gap says what could not be checked. With has_failed, that is more than what the server does not record.
@@ -82,12 +82,12 @@ def check(baseline, options, observer_of):
 
 
 def _has_failed(errors):
-    # type: (List[FleetError]) -> bool
+    # type: (list[FleetError]) -> bool
     return any(error.facts.get("reason") != NOT_RECORDED for error in errors)
 
 
 def _read(before, watch, reader, period):
-    # type: (Dict[str, Any], Dict[str, Any], Any, int) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any], t.Any, int) -> dict[str, t.Any]
     since = time.time() - period
     after = reader.read(max(since, reader.first_second()))
     earlier_failures = None

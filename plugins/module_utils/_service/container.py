@@ -23,12 +23,12 @@ __metaclass__ = type
 import collections
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, problem_of
 from .._host.command import TIMED_OUT
 from .._runtime import description, health, published
 from .._runtime.engine import pid_of
 from .._runtime.health_run import run_check
-from .._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from . import reachability, rule
 from .observer import (
     Observer,  # noqa: F401
@@ -50,10 +50,10 @@ class ContainerObserver(object):
     """Adds a container's kinds to the observations of a product's Observer. container is the runtime."""
 
     def __init__(self, container, observer):
-        # type: (Any, Observer) -> None
+        # type: (t.Any, Observer) -> None
         self._container = container
         self._observer = observer
-        self._check = None  # type: Optional[health.Check]
+        self._check = None  # type: t.Optional[health.Check]
         self._has_passed = False
 
     def add_to(self, observation):
@@ -76,14 +76,14 @@ class ContainerObserver(object):
             observation["failed_parts"] = observation.get("failed_parts", []) + ["container"]
 
     def _moving_addresses(self, described):
-        # type: (Dict[str, Any]) -> Dict[str, str]
+        # type: (dict[str, t.Any]) -> dict[str, str]
         """Return the addresses whose change preflight has announced, so that the report has the new ones."""
         networks = described["NetworkSettings"].get("Networks") or {}
         moving = set(self._container.selection.get("moving_networks", ())).intersection(networks)
         return {ADDRESS + network: networks[network]["IPAddress"] for network in moving}
 
     def _network(self, described):
-        # type: (Dict[str, Any]) -> Dict[str, Any]
+        # type: (dict[str, t.Any]) -> dict[str, t.Any]
         """Return the kinds published and reachable, and the evidence stable_ports."""
         engine = self._container.engine
         selection = self._container.selection
@@ -101,7 +101,7 @@ class ContainerObserver(object):
         return observed
 
     def _health(self, described):
-        # type: (Dict[str, Any]) -> Dict[str, str]
+        # type: (dict[str, t.Any]) -> dict[str, str]
         """Return the kind health. Fail if a check that passed before the change can no longer be run."""
         self._check = health.check_of(described)
         if not self._check:
@@ -135,7 +135,7 @@ class ContainerObserver(object):
         return result
 
     def await_health(self, clock=time.time, sleep=time.sleep):
-        # type: (Callable[[], float], Callable[[float], Any]) -> bool
+        # type: (t.Callable[[], float], t.Callable[[float], t.Any]) -> bool
         """Repeat a failing check while the engine would tolerate it after the start. Return whether it has passed."""
         server = self._container.server()
         if not (self._check and server):
@@ -147,7 +147,7 @@ class ContainerObserver(object):
         return self._has_passed
 
     def announcements(self):
-        # type: () -> List[Announcement]
+        # type: () -> list[Announcement]
         """Return the announcements for the settings that preflight has named."""
         announced = []
         for name in self._container.selection.get("expected", ()):
@@ -156,7 +156,7 @@ class ContainerObserver(object):
         return announced
 
     def comparable(self, before, after, announced):
-        # type: (Observation, Observation, List[Announcement]) -> Tuple[Observation, Observation, List[Announcement]]
+        # type: (Observation, Observation, list[Announcement]) -> tuple[Observation, Observation, list[Announcement]]
         """Return both observations without the differences that any new container has, and all that is announced."""
         before = dict(before)
         after = dict(after)
@@ -199,7 +199,7 @@ def _is_relevant(setting):
 
 
 def _concealed(settings):
-    # type: (Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str]) -> dict[str, str]
     """Return the settings with a digest in place of each text that is not known to be public."""
     concealed = {}
     for name, text in settings.items():
@@ -208,12 +208,12 @@ def _concealed(settings):
 
 
 def _only(items, names):
-    # type: (Dict[str, str], List[str]) -> Dict[str, str]
+    # type: (dict[str, str], list[str]) -> dict[str, str]
     return {name: items[name] for name in names if name in items}
 
 
 def _by_port(bindings, without_chosen=False):
-    # type: (List[published.Binding], bool) -> Dict[str, str]
+    # type: (list[published.Binding], bool) -> dict[str, str]
     """Return the host's addresses for each of the container's ports.
 
     without_chosen leaves out the numbers of the host ports that the engine chose.
@@ -227,7 +227,7 @@ def _by_port(bindings, without_chosen=False):
 
 
 def _moved_ports(before, after):
-    # type: (Observation, Observation) -> List[Announcement]
+    # type: (Observation, Observation) -> list[Announcement]
     """Return the announcements for the ports that differ only in the engine's choice. Preflight warns of these."""
     names = [name for name, addresses in before["stable_ports"].items() if addresses == after["stable_ports"].get(name)]
     return [{"kind": "published", "name": name} for name in names]

@@ -16,7 +16,6 @@ import struct
 from ansible.module_utils.common.text.converters import to_bytes
 
 from .._runtime.current import runtime
-from .._typing import List  # noqa: F401
 
 PORT = 53
 SECONDS = 1.0
@@ -38,7 +37,7 @@ def family_of(address):
 
 
 def resolve(server, name, family):
-    # type: (str, str, socket.AddressFamily) -> List[str]
+    # type: (str, str, socket.AddressFamily) -> list[str]
     """Return the addresses of a name. The query is sent from within the database server's network namespace.
 
     Raise EnvironmentError without a valid response.
@@ -64,7 +63,7 @@ def resolve(server, name, family):
 
 
 def _addresses(response, family):
-    # type: (bytes, socket.AddressFamily) -> List[str]
+    # type: (bytes, socket.AddressFamily) -> list[str]
     """Return the addresses of one family among the answers of a response."""
     _id, _flags, questions, answers, _authorities, _additional = HEADER.unpack_from(response)
     position = HEADER.size

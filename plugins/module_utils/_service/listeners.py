@@ -18,10 +18,10 @@ import ssl
 import struct
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs
 from .._http.connection import tls_context
 from .._runtime.current import runtime
-from .._typing import Any, Dict, Optional, Set  # noqa: F401
 from .rule import ALERT, FAILS, OFF, ON, is_loopback
 
 Socket = collections.namedtuple("Socket", ["protocol", "address", "port"])
@@ -45,12 +45,12 @@ HANDSHAKE_ERRORS = (
     (ON, ("unsupported protocol", "protocol version")),  # this Python shares no version with the server
     (OFF, ("wrong version", "unknown protocol", "record layer", "packet length")),
     (ALERT, ("alert",)),
-)  # type: Any
+)  # type: t.Any
 """The result of a handshake whose error has one of these phrases. The first match counts."""
 
 
 def sockets_of(pid, proc="/proc"):
-    # type: (int, str) -> Set[Socket]
+    # type: (int, str) -> set[Socket]
     """Return the listening sockets of a process; none if it has exited."""
     descriptors = procfs.try_inspect(pid, "fd", procfs.descriptors, proc) or {}
     open_files = set(descriptors.values())
@@ -76,12 +76,12 @@ def _parse_address(hexadecimal):
 
 
 def name_of(protocol, port):
-    # type: (str, Any) -> str
+    # type: (str, t.Any) -> str
     return "{0} port {1}".format(protocol, port)
 
 
 def by_name(sockets, configured, proc="/proc"):
-    # type: (Set[Socket], Set[int], str) -> Dict[str, str]
+    # type: (set[Socket], set[int], str) -> dict[str, str]
     """Return the addresses of each port. configured: the numbers in the settings.
 
     A port that the kernel chose differs after each start. Such TCP ports share one name, and count only if other hosts
@@ -100,7 +100,7 @@ def by_name(sockets, configured, proc="/proc"):
 
 
 def handshake(listener):
-    # type: (Socket) -> Optional[str]
+    # type: (Socket) -> t.Optional[str]
     """Try a TLS handshake with a port.
 
     Return ON if it completes, OFF if the port responds otherwise, ALERT or FAILS if it breaks off, and None if the port
@@ -115,7 +115,7 @@ def handshake(listener):
 
 
 def _handshake_once(listener):
-    # type: (Socket) -> Optional[str]
+    # type: (Socket) -> t.Optional[str]
     host = listener.address
     if host in ("0.0.0.0", "::"):
         host = "127.0.0.1"
@@ -128,7 +128,7 @@ def _handshake_once(listener):
 
 
 def handshake_on(connection):
-    # type: (Any) -> Optional[str]
+    # type: (t.Any) -> t.Optional[str]
     """Return the result of handshake() for a connected socket, and close it."""
     try:
         # No request follows the handshake, so the certificate is not verified.
@@ -145,7 +145,7 @@ def handshake_on(connection):
 
 
 def _failed_handshake(error):
-    # type: (EnvironmentError) -> Optional[str]
+    # type: (EnvironmentError) -> t.Optional[str]
     """Return the result of handshake() that an error stands for."""
     text = str(error).lower().replace("_", " ")
     for result, phrases in HANDSHAKE_ERRORS:

@@ -14,10 +14,10 @@ __metaclass__ = type
 
 import re
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, name_list, problem_of
 from .._evidence import finding, unknown
 from .._host import service_info, staleness
-from .._typing import Any, Dict, List, Type  # noqa: F401
 from . import access, rule
 from .observer import Observer  # noqa: F401
 
@@ -29,14 +29,14 @@ _ERLANG_NAME = re.compile(r"vm\.args -s?name$")
 
 
 def pending(observer_class, params, _check_mode):
-    # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (type[Observer], dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return the reasons for a restart, the findings against it, and the differences that it is to make."""
     observer = observer_class(params, {})
     now = observer.observe()
     if not observer.processes:
         raise FleetError("No process of {0} was found".format(params["program"]), remedy="start it with its service")
     errors = list(now["errors"])
-    differences = []  # type: List[rule.Difference]
+    differences = []  # type: list[rule.Difference]
     try:
         differences = observer.pending_differences(now)
     except FleetError as error:
@@ -55,13 +55,13 @@ def pending(observer_class, params, _check_mode):
 
 
 def test_start(observer_class, params, _check_mode):
-    # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (type[Observer], dict[str, t.Any], bool) -> dict[str, t.Any]
     """Start a second server with the next start's settings, without data. Return why it has failed, or ""."""
     return {"changed": False, "problem": observer_class(params, {}).test_start()}
 
 
 def _reasons(observer, differences):
-    # type: (Observer, List[rule.Difference]) -> List[str]
+    # type: (Observer, list[rule.Difference]) -> list[str]
     reasons = []
     settings = [difference for difference in differences if difference.kind in ("settings", "administrators")]
     if settings:
@@ -78,19 +78,19 @@ def _reasons(observer, differences):
 
 
 def _unit_files(observer):
-    # type: (Observer) -> List[str]
+    # type: (Observer) -> list[str]
     """Return the files that define the service, except those that a run itself edits after a start."""
     paths = service_info.service_files(observer.service)
     return [path for path in paths if "dbfleet" not in path and not path.startswith(("/run/", "/etc/init.d/"))]
 
 
 def _listed(differences):
-    # type: (List[rule.Difference]) -> str
+    # type: (list[rule.Difference]) -> str
     return name_list([rule.describe(difference) for difference in differences], LISTED)
 
 
 def _findings(differences, has_peers):
-    # type: (List[rule.Difference], bool) -> List[Dict[str, Any]]
+    # type: (list[rule.Difference], bool) -> list[dict[str, t.Any]]
     """Return the findings for what is more than a changed setting. The operator has asked for that."""
     findings = rule.blockers([difference for difference in differences if _is_harmful(difference)])
     settings = [difference for difference in differences if difference.kind == "settings"]
@@ -118,7 +118,7 @@ def _is_harmful(difference):
 
 
 def _blocker(id_, problem, differences, remedy):
-    # type: (str, str, List[rule.Difference], str) -> Dict[str, Any]
+    # type: (str, str, list[rule.Difference], str) -> dict[str, t.Any]
     message = "{0}: {1}".format(problem, _listed(differences))
     remedy = "{0}, or add {1} to fleet_accept".format(remedy, id_)
     return finding(id_, "blocker", message, remedy, subjects=[rule.describe(change) for change in differences])

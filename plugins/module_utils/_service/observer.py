@@ -15,13 +15,13 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, problem_of
 from .._host import procfs, service_info
 from .._http.connection import USER_AGENT
 from .._http.ready import Probe
 from .._runtime.current import runtime
 from .._stdlib import HTTPException
-from .._typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401
 from . import listeners, rule
 
 SECRET_NAME = re.compile(r"secret|password|passphrase|token|cookie|credential|license-key", re.IGNORECASE)
@@ -33,7 +33,7 @@ CONFIGURED = ("settings", "listeners", "tls", "anonymous")
 
 
 def digest(text):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     return hashlib.sha256(to_bytes(text)).hexdigest()
 
 
@@ -50,7 +50,7 @@ def conceal(value):
 
 
 def concealed(observation):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Conceal the settings whose name or value suggests a secret, in place, and return the observation."""
     for part in ("settings", "defaults"):
         settings = observation.get(part, {})
@@ -83,27 +83,27 @@ class Observer(object):
     params: the options of node_service. baseline: the observation before the change, or {}.
     """
 
-    helpers = ()  # type: Any
+    helpers = ()  # type: t.Any
     """The names of further programs that listen for the service."""
     variables = "="
     """Matches the lines of the service's unit and environment files that change its settings."""
-    client_kinds = ()  # type: Any
+    client_kinds = ()  # type: t.Any
     """The kinds that are changed only through the API, and that a rollback therefore keeps."""
     patience = 10.0
     """Seconds after the first response in which the server may still be opening ports and starting jobs."""
 
     def __init__(self, params, baseline):
-        # type: (Dict[str, Any], Dict[str, Any]) -> None
+        # type: (dict[str, t.Any], dict[str, t.Any]) -> None
         self.params = params
         self.baseline = baseline
-        self.probe = None  # type: Any
+        self.probe = None  # type: t.Any
         if params["url"]:
             self.probe = Probe(params["url"], certificate=params["certificate"])
-        self.processes = []  # type: List[Dict[str, Any]]
+        self.processes = []  # type: list[dict[str, t.Any]]
         self.service = runtime().service(params["service"])
 
     def parts(self):
-        # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
+        # type: () -> list[tuple[str, t.Callable[[], dict[str, t.Any]]]]
         """Return named functions that each observe some kinds. One that raises FleetError leaves those unobserved.
 
         Saved plans approve a failed part by its name, so keep the names.
@@ -113,22 +113,22 @@ class Observer(object):
         return [("anonymous", self._anonymous)]
 
     def predict(self, now):
-        # type: (Dict[str, Any]) -> Dict[str, Any]
+        # type: (dict[str, t.Any]) -> dict[str, t.Any]
         """Return the kinds that can be foreseen for params["target"], given the current observation."""
         return {}
 
     def restart_findings(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return findings for what the next start breaks, whatever its version."""
         return []
 
     def pending_differences(self, now):
-        # type: (Dict[str, Any]) -> List[rule.Difference]
+        # type: (dict[str, t.Any]) -> list[rule.Difference]
         """Return how the next start of the same version would differ, given the current observation."""
         return []
 
     def files_read_at_start(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the files whose edits pending_differences() may miss. Call that first."""
         return self.config_files()
 
@@ -138,16 +138,16 @@ class Observer(object):
         return ""
 
     def expected(self, after, announced):
-        # type: (Dict[str, Any], List[Dict[str, Any]]) -> Tuple[Dict[str, Any], List[Dict[str, Any]]]
+        # type: (dict[str, t.Any], list[dict[str, t.Any]]) -> tuple[dict[str, t.Any], list[dict[str, t.Any]]]
         """Return the baseline and its announcements in the terms of the running version, given its observation."""
         return self.baseline, announced
 
     def client_reader(self, observation):
-        # type: (Dict[str, Any]) -> Any
+        # type: (dict[str, t.Any]) -> t.Any
         """Return the Reader of the running server's clients, or None if the product has none."""
 
     def answer_source(self, observation):
-        # type: (Dict[str, Any]) -> Any
+        # type: (dict[str, t.Any]) -> t.Any
         """Return the answers.Source of the running server, or None if the product has none."""
 
     def is_in_service(self):
@@ -161,25 +161,25 @@ class Observer(object):
         return one == other
 
     def tls_ports(self, observation):
-        # type: (Dict[str, Any]) -> List[int]
+        # type: (dict[str, t.Any]) -> list[int]
         """Return the ports that may use TLS. Other protocols would log the handshake as an error, or wait for more."""
         if not self.probe:
             return []
         return [self.probe.port]
 
     def config_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         if not self.params["config"]:
             return []
         return [self.params["config"]]
 
     def is_edit(self, difference, after):
-        # type: (rule.Difference, Dict[str, Any]) -> bool
+        # type: (rule.Difference, dict[str, t.Any]) -> bool
         """Return whether there is evidence that an operator or a client made a difference since the baseline."""
         return difference.kind in CONFIGURED and self.files_were_edited(after)
 
     def files_were_edited(self, after):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         """Return whether anyone but the run has edited the configuration or the unit since the server read them."""
         if self.baseline.get("pending"):
             return True
@@ -193,7 +193,7 @@ class Observer(object):
         return False
 
     def _changed_files(self, after):
-        # type: (Dict[str, Any]) -> List[str]
+        # type: (dict[str, t.Any]) -> list[str]
         """Return the files whose settings differ from the baseline, except for the one that the swap placed."""
         earlier_digests = self.baseline["files"]
         unedited_digests = (NO_SETTINGS, self.baseline.get("staged"))
@@ -208,7 +208,7 @@ class Observer(object):
         return changed
 
     def pending_edits(self, observation, since):
-        # type: (Dict[str, Any], float) -> List[str]
+        # type: (dict[str, t.Any], float) -> list[str]
         """Return the files that were edited after a time, and that the running process has not read."""
         if self.processes:
             since = max(since, self.processes[0]["started"] or 0)
@@ -216,10 +216,10 @@ class Observer(object):
         return [path for path in paths if os.path.getmtime(path) > since]
 
     def observe(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the observation. Besides the kinds, it has errors, and the evidence time, process and files."""
         paths = self.config_files() + service_info.service_files(self.service)
-        observation = {"errors": [], "unchecked": [], "time": time.time()}  # type: Dict[str, Any]
+        observation = {"errors": [], "unchecked": [], "time": time.time()}  # type: dict[str, t.Any]
         observation["files"] = {path: self._digest(path) for path in paths}
         sockets = self._find_processes()
         observation["process"] = []
@@ -228,7 +228,7 @@ class Observer(object):
             observation["process"].append([first["pid"], first["started"]])
 
         def _listeners():
-            # type: () -> Dict[str, Any]
+            # type: () -> dict[str, t.Any]
             return self._listeners(sockets, observation)
 
         # The listeners come last, because they depend on the settings that the other parts observe.
@@ -247,7 +247,7 @@ class Observer(object):
         return concealed(observation)
 
     def observe_settings(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return only the first part of the observation, which is where a product has its settings."""
         self._find_processes()
         parts = self.parts()
@@ -266,7 +266,7 @@ class Observer(object):
         return digest("".join(line for line in lines if re.search(self.variables, line)))
 
     def _find_processes(self):
-        # type: () -> Set[listeners.Socket]
+        # type: () -> set[listeners.Socket]
         """Set processes, and return the service's sockets."""
         self.processes = list(runtime().processes(os.path.basename(self.params["program"])))
         sockets_by_pid = {process["pid"]: listeners.sockets_of(process["pid"]) for process in self.processes}
@@ -274,7 +274,7 @@ class Observer(object):
         serving = [process for process in self.processes if self._serves_url(sockets_by_pid[process["pid"]])]
         if serving:
             self.processes = serving
-        sockets = set()  # type: Set[listeners.Socket]
+        sockets = set()  # type: set[listeners.Socket]
         for process in self.processes:
             sockets.update(sockets_by_pid[process["pid"]])
         if not sockets:
@@ -285,7 +285,7 @@ class Observer(object):
         return sockets
 
     def _sockets_behind_url(self):
-        # type: () -> Set[listeners.Socket]
+        # type: () -> set[listeners.Socket]
         """Return the sockets of the host's process that listens on the URL's port, whatever its name."""
         if not self.probe or runtime().selection:
             return set()
@@ -295,11 +295,11 @@ class Observer(object):
         return listeners.sockets_of(listening.pid)
 
     def _serves_url(self, sockets):
-        # type: (Set[listeners.Socket]) -> bool
+        # type: (set[listeners.Socket]) -> bool
         return bool(self.probe) and any(listener.port == self.probe.port for listener in sockets)
 
     def _listeners(self, sockets, observation):
-        # type: (Set[listeners.Socket], Dict[str, Any]) -> Dict[str, Any]
+        # type: (set[listeners.Socket], dict[str, t.Any]) -> dict[str, t.Any]
         """Observe the kinds listeners and tls."""
         if not sockets:
             program = os.path.basename(self.params["program"])
@@ -316,14 +316,14 @@ class Observer(object):
         }
 
     def _configured_ports(self, observation):
-        # type: (Dict[str, Any]) -> Set[int]
+        # type: (dict[str, t.Any]) -> set[int]
         """Return every number in the settings that could be a port."""
         texts = list(observation.get("settings", {}).values())
         texts += [procfs.read_text(path) for path in self.config_files()]
         return {int(number) for number in re.findall(r"\b\d{4,5}\b", "\n".join(texts))}
 
     def _anonymous(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Observe the kind anonymous, with a GET of the URL."""
         path = _path_of(self.params["url"])
         is_refused = self.status("GET", path) in (401, 403)

@@ -21,12 +21,12 @@ import contextlib
 import socket
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._host import procfs
 from .._host.start_needs import bind_error
 from .._http.ready import speaks_http
 from .._runtime.current import runtime
 from .._runtime.engine import name_of
-from .._typing import Any, Callable, Dict, List  # noqa: F401
 from . import dns, listeners
 from .rule import ALERT, ANSWERS, ON
 
@@ -43,9 +43,9 @@ Api = collections.namedtuple("Api", ["port", "path", "uses_tls"])
 
 
 def through_host(api, bindings):
-    # type: (Api, List[Any]) -> Dict[str, str]
+    # type: (Api, list[t.Any]) -> dict[str, str]
     """Return by address of the host whether the API answers there. bindings: those of _runtime/published.py."""
-    results = {}  # type: Dict[str, str]
+    results = {}  # type: dict[str, str]
     for binding in bindings:
         if binding.port != "{0}/tcp".format(api.port):
             continue
@@ -58,7 +58,7 @@ def through_host(api, bindings):
 
 
 def on_networks(api, engine_name, owner):
-    # type: (Api, str, Dict[str, Any]) -> Dict[str, str]
+    # type: (Api, str, dict[str, t.Any]) -> dict[str, str]
     """Return for each network whether the API answers at the container's address, and under each of its names."""
     results = {}
     for network, endpoint in (owner["NetworkSettings"].get("Networks") or {}).items():
@@ -77,7 +77,7 @@ def on_networks(api, engine_name, owner):
 
 
 def _names(owner, endpoint):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> list[str]
     """Return the names under which clients can know a container."""
     names = set(endpoint.get("Aliases") or ()).union(endpoint.get("DNSNames") or ())
     if not owner.get("IsInfra"):  # a pod has its own name as an alias
@@ -88,7 +88,7 @@ def _names(owner, endpoint):
 
 
 def _resolver(engine_name, owner, network):
-    # type: (str, Dict[str, Any], str) -> str
+    # type: (str, dict[str, t.Any], str) -> str
     """Return the address of the engine's DNS on a network, or "" if it has none."""
     if engine_name == "docker":
         return "" if network == DOCKER_DEFAULT_NETWORK else DOCKER_DNS
@@ -128,7 +128,7 @@ def _socket_in_container(family):
 
 
 def _request(api, new_socket, address, port):
-    # type: (Api, Callable[[socket.AddressFamily], socket.socket], str, int) -> str
+    # type: (Api, t.Callable[[socket.AddressFamily], socket.socket], str, int) -> str
     """Return ANSWERS, or why the server does not. Any HTTP status is an answer, and with TLS the handshake is."""
     # An address that does not answer before the change is not required to afterwards, so one failure must not count.
     if _request_once(api, new_socket, address, port) == ANSWERS:
@@ -138,7 +138,7 @@ def _request(api, new_socket, address, port):
 
 
 def _request_once(api, new_socket, address, port):
-    # type: (Api, Callable[[socket.AddressFamily], socket.socket], str, int) -> str
+    # type: (Api, t.Callable[[socket.AddressFamily], socket.socket], str, int) -> str
     try:
         with contextlib.closing(new_socket(dns.family_of(address))) as connection:
             connection.settimeout(SECONDS)

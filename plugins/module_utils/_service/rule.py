@@ -45,17 +45,17 @@ __metaclass__ = type
 import collections
 import operator
 
+from .. import _annotations as t
 from .._errors import name_list
 from .._evidence import finding, release_note, unknown
 from .._host.procfs import MASK, mask_logins
-from .._typing import Any, Callable, Dict, Iterable, List, Optional, Set  # noqa: F401
 from .._verdict import ACCEPT_PARTIAL, accepted_ids
 from . import access
 
-Observation = Dict[str, Any]
-Announcement = Dict[str, Any]
+Observation = t.Dict[str, t.Any]
+Announcement = t.Dict[str, t.Any]
 """The kind and name of a difference that a finding has named. With "after", it covers only that value."""
-Same = Callable[[str, str], bool]
+Same = t.Callable[[str, str], bool]
 """Returns whether two values of a setting have the same effect."""
 
 CONTAINER_KINDS = ("container", "published", "reachable", "health")
@@ -161,7 +161,7 @@ _FINDINGS = collections.OrderedDict(
 
 
 def differences(before, after, same=operator.eq):
-    # type: (Observation, Observation, Same) -> List[Difference]
+    # type: (Observation, Observation, Same) -> list[Difference]
     """Return the differences that a client can notice, in the kinds that both observations have."""
     relevant = []
     for kind in _common_kinds(before, after):
@@ -173,12 +173,12 @@ def differences(before, after, same=operator.eq):
 
 
 def _common_kinds(before, after):
-    # type: (Observation, Observation) -> List[str]
+    # type: (Observation, Observation) -> list[str]
     return [kind for kind in KINDS if kind in before and kind in after]
 
 
 def _names(observation, kind):
-    # type: (Observation, str) -> Set[str]
+    # type: (Observation, str) -> set[str]
     names = set(observation[kind])
     if kind == "settings":
         names.update(observation.get("defaults", ()))
@@ -186,7 +186,7 @@ def _names(observation, kind):
 
 
 def _value(observation, kind, name):
-    # type: (Observation, str, str) -> Optional[str]
+    # type: (Observation, str, str) -> t.Optional[str]
     """Return an item's text. A setting that is not stated has its default."""
     if kind == "settings" and name not in observation[kind]:
         return observation.get("defaults", {}).get(name)
@@ -230,7 +230,7 @@ def _has_effect(observation, name):
 
 
 def _tls_differs(old, new, is_open):
-    # type: (Optional[str], Optional[str], bool) -> bool
+    # type: (t.Optional[str], t.Optional[str], bool) -> bool
     """Return whether two unequal results of a handshake show a change. is_open: the port listens after the change."""
     # Some plain ports meet a handshake with silence.
     if new is None and is_open:
@@ -243,7 +243,7 @@ def _tls_differs(old, new, is_open):
 
 
 def _job_differs(old, new):
-    # type: (Optional[str], Optional[str]) -> bool
+    # type: (t.Optional[str], t.Optional[str]) -> bool
     """Return whether two unequal texts of a job show a change."""
     if old is None or old == RUNS:
         return True
@@ -256,7 +256,7 @@ def _job_differs(old, new):
 
 
 def _one_sided_requests(before, after):
-    # type: (Observation, Observation) -> List[str]
+    # type: (Observation, Observation) -> list[str]
     """Describe the requests without credentials that only one observation has, as after an update of the collection.
 
     They are neither the same nor different.
@@ -272,7 +272,7 @@ def _one_sided_requests(before, after):
 
 
 def _unanswered_handshakes(before, after):
-    # type: (Observation, Observation) -> List[str]
+    # type: (Observation, Observation) -> list[str]
     """Return a sentence for each port that is open on both sides, and answered a handshake on only one."""
     if "tls" not in before or "tls" not in after:
         return []
@@ -357,7 +357,7 @@ def _is_published_wider(old, new):
 
 
 def _published_addresses(text):
-    # type: (str) -> Set[str]
+    # type: (str) -> set[str]
     """Return the addresses in a text such as "0.0.0.0:8086, [::]:8086"."""
     return {binding.rpartition(":")[0].strip("[]") for binding in text.split(", ") if binding}
 
@@ -372,7 +372,7 @@ def describe(difference):
 
 
 def _shown(value, absent):
-    # type: (Optional[str], str) -> str
+    # type: (t.Optional[str], str) -> str
     """Return an item's text for a message. absent is the wording for an item that is not there."""
     if value is None:
         return absent
@@ -382,7 +382,7 @@ def _shown(value, absent):
 
 
 def blockers(blocking):
-    # type: (Iterable[Difference]) -> List[Dict[str, str]]
+    # type: (t.Iterable[Difference]) -> list[dict[str, str]]
     """Return one finding for each id among the differences."""
     by_id = collections.defaultdict(list)
     for difference in blocking:
@@ -408,7 +408,7 @@ def _subject(difference):
 
 
 def _finding(id_, severity, problem, texts, remedy, subjects=None):
-    # type: (str, str, str, List[str], str, Optional[List[str]]) -> Any
+    # type: (str, str, str, list[str], str, t.Optional[list[str]]) -> t.Any
     """Return a finding whose message is the problem, followed by the first texts."""
     most = _LISTED_ANSWERS if id_ == "answers-differ" else _LISTED
     message = "{0}: {1}".format(problem, "; ".join(texts[:most]))
@@ -418,7 +418,7 @@ def _finding(id_, severity, problem, texts, remedy, subjects=None):
 
 
 def forecast(now, predicted, announced=(), same=operator.eq):
-    # type: (Observation, Observation, Iterable[Announcement], Same) -> Dict[str, Any]
+    # type: (Observation, Observation, t.Iterable[Announcement], Same) -> dict[str, t.Any]
     """Return the findings for a predicted observation, and all that is then announced.
 
     announced has the differences that other findings already name. A changed default is at most a warning. So is a
@@ -469,7 +469,7 @@ def _follows_from_a_setting(difference):
 
 
 def _changed_defaults(defaults, consequences, predicted):
-    # type: (List[Difference], List[Difference], Observation) -> List[Dict[str, str]]
+    # type: (list[Difference], list[Difference], Observation) -> list[dict[str, str]]
     """Return one warning for the changes that can refuse this server's clients, and a release note for each other."""
     effects = predicted.get("effects", {})
     warned = []
@@ -504,7 +504,7 @@ def _announcement(difference):
 
 
 def _is_announced(difference, announced):
-    # type: (Difference, List[Announcement]) -> bool
+    # type: (Difference, list[Announcement]) -> bool
     """Return whether an announcement covers a difference. None covers wider access."""
     if finding_id(difference).startswith("access-"):
         return False
@@ -524,7 +524,7 @@ def _may_widen_access(difference):
 
 
 def judge(before, after, announced, is_edit, accept, same=operator.eq, client_kinds=()):
-    # type: (Observation, Observation, List[Announcement], Callable[[Difference], bool], Any, Same, Any) -> Dict[str, Any]
+    # type: (Observation, Observation, list[Announcement], t.Callable[[Difference], bool], t.Any, Same, t.Any) -> dict[str, t.Any]
     """Return the comparison record: compared, not_compared, not_checked, changes, findings and objection.
 
     is_edit returns whether there is evidence that an operator or a client made a difference. accept is fleet_accept.
@@ -563,7 +563,7 @@ def judge(before, after, announced, is_edit, accept, same=operator.eq, client_ki
 
 
 def without_baseline(is_needed, accept):
-    # type: (bool, Any) -> Dict[str, Any]
+    # type: (bool, t.Any) -> dict[str, t.Any]
     """Return the comparison record if there is nothing to compare with. is_needed: the server may have been changed."""
     findings = []
     if is_needed and ACCEPT_PARTIAL not in accepted_ids(accept):
@@ -582,7 +582,7 @@ def without_baseline(is_needed, accept):
 
 
 def _unobserved(before, after, accepted):
-    # type: (Observation, Observation, List[str]) -> List[Dict[str, str]]
+    # type: (Observation, Observation, list[str]) -> list[dict[str, str]]
     """Return the finding for what could not be observed on either side, unless the operator has accepted that."""
     if ACCEPT_PARTIAL in accepted:
         return []
@@ -599,7 +599,7 @@ def _unobserved(before, after, accepted):
 
 
 def _objection(findings):
-    # type: (List[Dict[str, str]]) -> str
+    # type: (list[dict[str, str]]) -> str
     """Return the findings as one message, or "" if there are none."""
     if not findings:
         return ""

@@ -24,12 +24,12 @@ __metaclass__ = type
 import os
 import shutil
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import files, links
 from .._host.change_record import NEVER_RAN
 from .._host.store import make_dir, read_json, write_json
 from .._packages.package_manager import LEFT_BESIDE
-from .._typing import Any, Dict, List, Optional  # noqa: F401
 from .keep_copy import KeepCopy, plan_entries
 
 BEFORE = "before.json"
@@ -46,11 +46,11 @@ class Backup(object):
     """The backup directory of one swap. A temporary one keeps what it overwrites in replaced/ of its parent."""
 
     def __init__(self, directory, parent=None):
-        # type: (str, Optional[str]) -> None
+        # type: (str, t.Optional[str]) -> None
         self.directory = directory
         self.keep_copy = KeepCopy(directory, self.before)
         self._replaced = os.path.join(parent or directory, "replaced")
-        self._before = {}  # type: Dict[str, Any]
+        self._before = {}  # type: dict[str, t.Any]
 
     def _path(self, name):
         # type: (str) -> str
@@ -59,7 +59,7 @@ class Backup(object):
     # The record
 
     def before(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the state recorded before any change, or {}.
 
         taken (epoch), package, successor, displaced, put_back   facts of the upgrade
@@ -83,12 +83,12 @@ class Backup(object):
         return self.before().get("successor", "")
 
     def replaced_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the destinations that take() was given."""
         return [entry["dest"] for entry in self.before().get("files", [])]
 
     def former(self, dest):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Return the saved properties of a file, or {} if it was not saved or did not exist."""
         for entry in self._all_entries():
             if entry["dest"] == dest and entry["existed"]:
@@ -96,18 +96,18 @@ class Backup(object):
         return {}
 
     def summary(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the directory and the backed-up paths, for the module's result."""
         saved = [entry["dest"] for entry in self._all_entries() if entry["existed"]]
         return {"dir": self.directory, "files": saved + self.keep_copy.paths()}
 
     def _all_entries(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         before = self.before()
         return before.get("files", []) + before.get("beside", []) + before.get("service", [])
 
     def _entries_of(self, dests):
-        # type: (Optional[List[str]]) -> List[Dict[str, Any]]
+        # type: (t.Optional[list[str]]) -> list[dict[str, t.Any]]
         """Return the entries of these paths, by default those of the replaced files."""
         if dests is None:
             return self.before().get("files", [])
@@ -116,7 +116,7 @@ class Backup(object):
     # Taking and removing the backup
 
     def take(self, dests, keep, facts):
-        # type: (List[str], List[str], Dict[str, Any]) -> None
+        # type: (list[str], list[str], dict[str, t.Any]) -> None
         """Copy the service's files and those to be replaced, and record the facts and the paths to copy later.
 
         facts["service"] lists the service's files, each with its path and whether it stays across an installation.
@@ -128,7 +128,7 @@ class Backup(object):
             for suffix in LEFT_BESIDE:
                 leftovers.append(os.path.realpath(dest) + suffix)
 
-        record = dict(facts, service=[], files=[], beside=[], tracks_edits=True)  # type: Dict[str, Any]
+        record = dict(facts, service=[], files=[], beside=[], tracks_edits=True)  # type: dict[str, t.Any]
         for number, service_file in enumerate(facts["service"]):
             entry = self._save_file(service_file["path"], "service-{0}".format(number))
             entry["stays"] = service_file["stays"]
@@ -143,7 +143,7 @@ class Backup(object):
         write_json(self._path(BEFORE), record, durable=True)
 
     def _save_file(self, dest, name):
-        # type: (str, str) -> Dict[str, Any]
+        # type: (str, str) -> dict[str, t.Any]
         """Copy a file to files/NAME, and return its entry.
 
         An entry has dest and existed. If the file existed, it also has copy, sha256, uid, gid, mode and mtime.
@@ -160,7 +160,7 @@ class Backup(object):
         return entry
 
     def prepare(self, keep, now):
-        # type: (List[str], float) -> None
+        # type: (list[str], float) -> None
         """Copy the settled files of the kept paths for a later swap, before which the caller turns clients away."""
         self.keep_copy.prepare(keep, now)
 
@@ -209,13 +209,13 @@ class Backup(object):
         return bool(self.before().get("tracks_edits"))
 
     def mark_placed(self, digests):
-        # type: (Dict[str, str]) -> None
+        # type: (dict[str, str]) -> None
         """Record the digest of each file that the upgrade is about to place, by its destination."""
         if digests and digests != self.placed():
             write_json(self._path(PLACED), digests, durable=True)
 
     def placed(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return what mark_placed() has recorded."""
         return read_json(self._path(PLACED))
 
@@ -237,12 +237,12 @@ class Backup(object):
     # Restoring files
 
     def are_files_as_before(self, dests=None):
-        # type: (Optional[List[str]]) -> bool
+        # type: (t.Optional[list[str]]) -> bool
         """Return whether these files, by default the replaced ones, are as they were saved."""
         return all(_is_as_before(entry) for entry in self._entries_of(dests))
 
     def restore_files(self, dests=None):
-        # type: (Optional[List[str]]) -> List[str]
+        # type: (t.Optional[list[str]]) -> list[str]
         """Restore these files, by default the replaced ones; return those that changed."""
         return self._restore(self._entries_of(dests))
 
@@ -252,7 +252,7 @@ class Backup(object):
         return bool(self._restore(self.before().get("beside", [])))
 
     def restore_service_files(self, include_packaged):
-        # type: (bool) -> List[str]
+        # type: (bool) -> list[str]
         """Restore the operator's service files, or all of them; return those that changed."""
         entries = self.before().get("service", [])
         if not include_packaged:
@@ -260,7 +260,7 @@ class Backup(object):
         return self._restore(entries)
 
     def _restore(self, entries):
-        # type: (List[Dict[str, Any]]) -> List[str]
+        # type: (list[dict[str, t.Any]]) -> list[str]
         """Restore the files that differ from their entries, and return them. One that did not exist is removed."""
         for entry in entries:
             files.discard_new(entry["dest"])
@@ -280,7 +280,7 @@ class Backup(object):
         return emptied + [entry["dest"] for entry in different]
 
     def _was_placed_through_link(self, entry):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         """Return whether a link that led nowhere now leads to the file that the upgrade has placed."""
         dest = entry["dest"]
         if "link" not in entry or not os.path.islink(dest) or not os.path.isfile(dest):
@@ -333,8 +333,8 @@ class Backup(object):
 
 
 def _entry_without_file(dest):
-    # type: (str) -> Dict[str, Any]
-    entry = {"dest": dest, "existed": False}  # type: Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
+    entry = {"dest": dest, "existed": False}  # type: dict[str, t.Any]
     if os.path.islink(dest):
         info = os.lstat(dest)
         entry.update(link=os.readlink(dest), uid=info.st_uid, gid=info.st_gid)
@@ -342,7 +342,7 @@ def _entry_without_file(dest):
 
 
 def _is_as_before(entry):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether a file has its saved content, owner and mode, is still the same link, or is still no file."""
     if "link" in entry and not files.is_directory(entry["dest"]):  # a directory in its place may hold data
         return os.path.islink(entry["dest"]) and os.readlink(entry["dest"]) == entry["link"]

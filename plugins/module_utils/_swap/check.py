@@ -19,12 +19,12 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import files, procfs
 from .._http.ready import describe
 from .._packages.package_manager import Fields
 from .._runtime.layout import is_below
-from .._typing import Any, Dict, List, Optional  # noqa: F401
 from .context import Context  # noqa: F401
 from .keep_copy import PUT_BACK_ALWAYS
 from .request import RESTORED, SWAPPED, FileSpec, Observation, Package, Request  # noqa: F401
@@ -36,13 +36,13 @@ SPARE = 16 * MIB
 
 
 def is_underway(record, request):
-    # type: (Dict[str, Any], Request) -> bool
+    # type: (dict[str, t.Any], Request) -> bool
     """Return whether an earlier run of this swap left the node between the two versions."""
     return record.get("id") == request.id and record.get("outcome") not in (SWAPPED, RESTORED)
 
 
 def refuse_other_swap(record, request):
-    # type: (Dict[str, Any], Request) -> None
+    # type: (dict[str, t.Any], Request) -> None
     """Raise FleetError if the node's latest record is that of another, unfinished swap."""
     if not record or record["id"] == request.id or record["finished"]:
         return
@@ -65,7 +65,7 @@ def validate(context, observed, is_resumed, is_staged):
 
 
 def verify_package(context, package):
-    # type: (Context, Optional[Package]) -> None
+    # type: (Context, t.Optional[Package]) -> None
     """Check the digest, name and version of a staged package, if there is one."""
     if package is None:
         return
@@ -85,7 +85,7 @@ def verify_package(context, package):
 
 
 def _require_unedited(context, specs):
-    # type: (Context, List[FileSpec]) -> None
+    # type: (Context, list[FileSpec]) -> None
     """Refuse a staged file that would undo a later edit of its destination."""
     for spec in specs:
         if not spec.replaces or not os.path.isfile(spec.dest) or context.is_placed(spec):

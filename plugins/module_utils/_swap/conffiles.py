@@ -19,12 +19,12 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host import files
 from .._host.store import make_dir, read_json, write_json
 from .._packages import staging
 from .._packages.conffiles import PADDING, has_digest, read_bytes
 from .._packages.package_manager import LEFT_BESIDE, Installed
-from .._typing import Any, Callable, Dict, List  # noqa: F401
 
 
 class ConffileGuard(object):
@@ -34,7 +34,7 @@ class ConffileGuard(object):
     """
 
     def __init__(self, packages, directory):
-        # type: (Any, str) -> None
+        # type: (t.Any, str) -> None
         self._packages = packages
         self._records = packages.conffiles()
         self._directory = os.path.join(directory, "conffiles")
@@ -45,7 +45,7 @@ class ConffileGuard(object):
         self._stage = os.path.normpath(os.path.join(state_dir, "stage"))
 
     def save(self, names):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """Copy the configuration files."""
         files.remove_entry(self._directory)
         make_dir(self._directory)
@@ -54,7 +54,7 @@ class ConffileGuard(object):
         write_json(self._saved, saved, durable=True)
 
     def begin(self, names):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """Prepare for an installation or removal, which discards the edited files of a tainted record."""
         self._has_begun = True
         if self.is_pending():
@@ -64,7 +64,7 @@ class ConffileGuard(object):
         write_json(self._pending, {name: [] for name in names}, durable=True)
 
     def protect(self, names, install):
-        # type: (List[str], Callable[[List[str]], Any]) -> None
+        # type: (list[str], t.Callable[[list[str]], t.Any]) -> None
         """After the installation of a package that taints the record, rebuild it and install that instead."""
         for name in self._fully_installed(names):
             if self._records.unprotected(name, self._stage):
@@ -77,7 +77,7 @@ class ConffileGuard(object):
         return os.path.exists(self._pending)
 
     def finish(self, names, rollback):
-        # type: (List[str], bool) -> None
+        # type: (list[str], bool) -> None
         """Restore the user's files where the package manager installed its own."""
         if not self._has_begun and not self.is_pending():
             return
@@ -93,7 +93,7 @@ class ConffileGuard(object):
         self._has_begun = False
 
     def _fully_installed(self, names):
-        # type: (List[str]) -> List[str]
+        # type: (list[str]) -> list[str]
         installed_names = []
         for name in names:
             installed = self._packages.installed(name)
@@ -102,7 +102,7 @@ class ConffileGuard(object):
         return installed_names
 
     def _save_package(self, name):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Copy a package's configuration files, and return its part of saved.json."""
         edited = self._records.edited(name, self._stage)
         entries = []
@@ -116,7 +116,7 @@ class ConffileGuard(object):
         return {"version": self._packages.installed(name).version, "files": entries}
 
     def _restore_files(self, name, entries):
-        # type: (str, List[Dict[str, Any]]) -> None
+        # type: (str, list[dict[str, t.Any]]) -> None
         """Restore these entries where the installed package has put its own file."""
         listed = {conffile.path: conffile for conffile in self._records.listed(name)}
         for entry in entries:
@@ -128,7 +128,7 @@ class ConffileGuard(object):
             _remove_duplicates(conffile.location, entry["leftovers"])
 
     def _restore_file(self, entry, location):
-        # type: (Dict[str, Any], str) -> None
+        # type: (dict[str, t.Any], str) -> None
         if not entry["copy"]:  # the user had deleted it
             files.remove_file(location)
             return
@@ -140,7 +140,7 @@ class ConffileGuard(object):
 
 
 def _leftovers(location):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the files that a package manager has left beside a configuration file, or beside its link's target."""
     candidates = set()
     for base in (location, os.path.realpath(location)):
@@ -150,7 +150,7 @@ def _leftovers(location):
 
 
 def _remove_duplicates(location, earlier_leftovers):
-    # type: (str, List[str]) -> None
+    # type: (str, list[str]) -> None
     """Remove new .dpkg-dist, .rpmsave and similar files that only repeat the configuration file."""
     content = read_bytes(location) if os.path.isfile(location) else b""
     for path in _leftovers(location):

@@ -15,11 +15,11 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host import files
 from .._host.paths import move_matches_aside, os_path
 from .._packages.deb import uncompressed
 from .._packages.package_manager import Installed
-from .._typing import Callable, Dict, List, Optional, Sequence  # noqa: F401
 from .backup import Backup  # noqa: F401
 from .conffiles import ConffileGuard
 from .control import Control
@@ -34,7 +34,7 @@ class Context(Control):
     """The request, node and backup of one swap, and the product's data changes in their order."""
 
     def __init__(self, request, node, backup, data_changes, snapshots=NO_SNAPSHOTS, hooks=None):
-        # type: (Request, Node, Backup, Sequence[DataChange], Snapshots, Optional[Hooks]) -> None
+        # type: (Request, Node, Backup, t.Sequence[DataChange], Snapshots, t.Optional[Hooks]) -> None
         super(Context, self).__init__(node, hooks)
         self.request = request
         self.backup = backup
@@ -45,7 +45,7 @@ class Context(Control):
         self.is_resumed = False  # an earlier run of this swap left the node between the two versions
         self._has_snapshot = False  # of the last stop
         # By a package's path, the copy that is installed in its place.
-        self.uncompressed_packages = {}  # type: Dict[str, str]
+        self.uncompressed_packages = {}  # type: dict[str, str]
         self._uncompressed_dir = backup.directory + ".package"
 
     def observe(self):
@@ -65,7 +65,7 @@ class Context(Control):
     # Packages
 
     def _product_names(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the name of the product's package; if the new package has another one, the new and the old name."""
         before = self.backup.before()
         candidates = [before.get("successor")]
@@ -74,7 +74,7 @@ class Context(Control):
                 candidates.append(package.name)
         candidates.append(before.get("package", {}).get("name"))
 
-        names = []  # type: List[str]
+        names = []  # type: list[str]
         for name in candidates:
             if name and name not in names:
                 names.append(name)
@@ -91,7 +91,7 @@ class Context(Control):
         return names[0]
 
     def package_names(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the names of the product's package and of the displaced ones."""
         names = self._product_names()
         displaced = self.displaced_packages() or self.request.displaced
@@ -123,12 +123,12 @@ class Context(Control):
         return observed.installed == Installed(self.request.package.version, intact=True)
 
     def displaced_packages(self):
-        # type: () -> List[Package]
+        # type: () -> list[Package]
         """Return the packages that the new version displaces, as recorded before any change."""
         return [Package(**recorded) for recorded in self.backup.before().get("displaced", [])]
 
     def missing_packages(self):
-        # type: () -> List[Package]
+        # type: () -> list[Package]
         """Return the displaced packages that are not fully installed."""
         missing = []
         for package in self.displaced_packages():
@@ -157,7 +157,7 @@ class Context(Control):
         uncompressed.discard(self._uncompressed_dir)
 
     def install(self, paths):
-        # type: (List[str]) -> bool
+        # type: (list[str]) -> bool
         """Install packages while the service is held. Return whether that started a service that we had stopped.
 
         The hold lets the packages' scripts run an init script. A service that they start is stopped again.
@@ -168,7 +168,7 @@ class Context(Control):
         return self.stop_again()
 
     def _remove_other_name(self, paths):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """If the product has two package names and one is about to be installed, remove the other: they conflict."""
         names = set(self._product_names())
         if len(names) == 1:
@@ -180,9 +180,9 @@ class Context(Control):
     # Files
 
     def files_to_place(self):
-        # type: () -> List[FileSpec]
+        # type: () -> list[FileSpec]
         """Return the upgrade's files that are not in place."""
-        placed_earlier = {}  # type: Dict[str, str]
+        placed_earlier = {}  # type: dict[str, str]
         if self.is_resumed:
             placed_earlier = self.backup.placed()
         due = []
@@ -196,7 +196,7 @@ class Context(Control):
         return due
 
     def files_to_restore(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the replaced files that a rollback takes from the backup.
 
         Left out are those that rollback_files replaces, those that were edited since the upgrade, and, once the new
@@ -205,7 +205,7 @@ class Context(Control):
         with_replacement = [spec.dest for spec in self.request.rollback_files]
         candidates = [dest for dest in self.backup.replaced_files() if dest not in with_replacement]
         # The backup of an earlier release does not know what was placed, but the request may.
-        as_placed = []  # type: List[str]
+        as_placed = []  # type: list[str]
         if not self.backup.tracks_edits():
             as_placed = [spec.dest for spec in self.request.files if self.is_placed(spec)]
         unedited = [dest for dest in candidates if dest in as_placed or not self.backup.was_edited(dest)]
@@ -242,9 +242,9 @@ class Context(Control):
         return any(change.needs_undo() for change in self.data_changes)
 
     def move_new_files_aside(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Move aside the files that the old version would misread, and return their new paths."""
-        moved = []  # type: List[str]
+        moved = []  # type: list[str]
         for left in self.request.left_by_new:
             moved.extend(move_matches_aside(os_path(left["folder"]), left["pattern"]))
         return moved
@@ -270,7 +270,7 @@ class Context(Control):
     # The service
 
     def stop(self, before_stop=lambda: None, served_until=lambda _moment: None):
-        # type: (Callable[[], None], Callable[[float], None]) -> None
+        # type: (t.Callable[[], None], t.Callable[[float], None]) -> None
         self._has_snapshot = False
         super(Context, self).stop(before_stop, served_until)
 
@@ -285,7 +285,7 @@ class Context(Control):
 
 
 def _is_within(path, parents):
-    # type: (str, List[str]) -> bool
+    # type: (str, list[str]) -> bool
     """Return whether a path is one of the parents, or below one."""
     with_slash = os.path.join(path, "")
     return any(with_slash.startswith(os.path.join(parent, "")) for parent in parents)

@@ -15,11 +15,11 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host.clean_stop import CleanStop
 from .._host.procfs import Process  # noqa: F401
 from .._host.service import State  # noqa: F401
-from .._typing import Callable, List, Optional  # noqa: F401
 from .downtime import watch_downtime
 from .hooks import Hooks
 from .request import Node  # noqa: F401
@@ -33,14 +33,14 @@ class Control(object):
     """The server of a node, with its product's hooks."""
 
     def __init__(self, node, hooks=None):
-        # type: (Node, Optional[Hooks]) -> None
+        # type: (Node, t.Optional[Hooks]) -> None
         self.node = node
         self.hooks = hooks or Hooks()
         self.is_stopped = False  # by this process, which holds the service until it starts it
-        self.clean_stops = []  # type: List[CleanStop]
+        self.clean_stops = []  # type: list[CleanStop]
 
     def server_process(self, service):
-        # type: (State) -> Optional[Process]
+        # type: (State) -> t.Optional[Process]
         """Return the listening process, or the service's main process while it is still loading."""
         listening = self.node.processes.serving(self.node.probe.port)
         if listening:
@@ -50,7 +50,7 @@ class Control(object):
         return None
 
     def stop(self, before_stop=lambda: None, served_until=lambda _moment: None):
-        # type: (Callable[[], None], Callable[[float], None]) -> None
+        # type: (t.Callable[[], None], t.Callable[[float], None]) -> None
         """Hold the service, call before_stop(), stop the service, and verify that its process has exited.
 
         served_until gets the time (epoch) of the server's last response, if it still served after the stop command.
@@ -81,7 +81,7 @@ class Control(object):
             )
 
     def _prepare_stop(self, process):
-        # type: (Optional[Process]) -> Callable[[], None]
+        # type: (t.Optional[Process]) -> t.Callable[[], None]
         """Return the function that stops the service: with SIGINT, if the server needs and handles that."""
         if not process:
             return self.node.service.stop
@@ -104,7 +104,7 @@ class Control(object):
         return False
 
     def relabel(self, paths):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """Give files that came from elsewhere the SELinux labels of their new place."""
         if paths and any(os.path.exists(path) for path in SELINUX):
             self.node.run_command(["restorecon", "-R"] + paths)

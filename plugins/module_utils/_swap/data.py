@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from .._typing import Callable  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 
 
 class DataChange(object):
@@ -76,12 +76,12 @@ class DataChange(object):
         return False
 
     def perform(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         """Make the change; return whether there was anything to do."""
         raise NotImplementedError
 
     def undo(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         """Undo the change, before the backup is restored; return whether there was anything to do."""
         raise NotImplementedError
 
@@ -98,7 +98,7 @@ class Snapshots(object):
         """Complete the snapshot. The service is stopped."""
 
     def begin_rollback(self, note):
-        # type: (Callable[[str], None]) -> None
+        # type: (t.Callable[[str], None]) -> None
         """From now on, report failures with note instead of raising them."""
 
     def seal(self):

@@ -15,8 +15,8 @@ __metaclass__ = type
 import contextlib
 import threading
 
+from .. import _annotations as t  # noqa: F401
 from .._host.procfs import Process  # noqa: F401
-from .._typing import Callable, Iterator, Optional  # noqa: F401
 from .request import Node  # noqa: F401
 
 INTERVAL = 0.2
@@ -25,7 +25,7 @@ INTERVAL = 0.2
 
 @contextlib.contextmanager
 def watch_downtime(node, process, report, since=None):
-    # type: (Node, Optional[Process], Callable[[float], None], Optional[float]) -> Iterator[None]
+    # type: (Node, t.Optional[Process], t.Callable[[float], None], t.Optional[float]) -> t.Iterator[None]
     """Poll the server while the block runs. If its process has ended by then, report the time of its last response.
 
     since: the time to report if there was no response. By default, nothing is reported then.
@@ -50,7 +50,7 @@ class _Poller(object):
     """Remembers when a process last responded to the probe of either version."""
 
     def __init__(self, node, process, since):
-        # type: (Node, Process, Optional[float]) -> None
+        # type: (Node, Process, t.Optional[float]) -> None
         self._node = node
         self._process = process
         self.last_response_at = since

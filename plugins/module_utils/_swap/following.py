@@ -8,10 +8,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import error_in
 from .._host.activity import io_mebibytes
 from .._host.job import wait_until
-from .._typing import Any, Callable, Dict, Optional  # noqa: F401
 from .journal import (
     Store,  # noqa: F401
     result_of,
@@ -24,14 +24,14 @@ EXIT_SECONDS = 5.0
 
 
 def follow(store, run, wait, sleep):
-    # type: (Store, str, float, Callable[[float], Any]) -> Optional[Dict[str, Any]]
+    # type: (Store, str, float, t.Callable[[float], t.Any]) -> t.Optional[dict[str, t.Any]]
     """Wait until a run's swap finishes, its process dies or the time is up, and return its current result.
 
     Return None if that run has not saved a record.
     """
 
     def is_finished(record):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         return record.get("run") == run and record["finished"]
 
     def has_ended():
@@ -51,7 +51,7 @@ def follow(store, run, wait, sleep):
 
 
 def unless_failed(result):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return a swap's result, or raise its error."""
     is_swapped_with_error = result["outcome"] == "swapped" and bool(result["error"])
     if result["outcome"] == "failed" or is_swapped_with_error:

@@ -20,9 +20,9 @@ __metaclass__ = type
 
 import functools
 
+from .. import _annotations as t  # noqa: F401
 from .._host import files
 from .._packages.package_manager import Installed
-from .._typing import Any, Callable, Dict, Optional  # noqa: F401
 from . import completion, steps
 from .context import Context  # noqa: F401
 from .data import (
@@ -81,7 +81,7 @@ class Forward(object):
         self.keep_copy = context.backup.keep_copy
         self.needs_install = not context.has_new_package(observed)
         self.needs_restart = self._needs_restart()
-        self.starting = None  # type: Optional[Starting]
+        self.starting = None  # type: t.Optional[Starting]
         self._is_keep_copy_current = False
         self._may_scripts_have_started = False
 
@@ -125,7 +125,7 @@ class Forward(object):
                 self.journal.step(name, actions[name])
 
     def _actions(self):
-        # type: () -> Dict[str, Callable[[], Optional[bool]]]
+        # type: () -> dict[str, t.Callable[[], t.Optional[bool]]]
         """Return the method of each step that this product has, by the step's name."""
         actions = {
             steps.BACK_UP_FILES: self.back_up_files,
@@ -139,7 +139,7 @@ class Forward(object):
             steps.START: self.start,
             steps.WAIT_READY: self.wait_ready,
             steps.CHECK_STABLE: self.check_stable,
-        }  # type: Dict[str, Callable[[], Optional[bool]]]
+        }  # type: dict[str, t.Callable[[], t.Optional[bool]]]
         if self.context.data_changes:
             actions[steps.REFUSE_STALE] = self.refuse_stale
         if self.context.snapshots is not NO_SNAPSHOTS:
@@ -195,7 +195,7 @@ class Forward(object):
         return has_old_package and went_further and changes_version
 
     def _facts_for_backup(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return what before.json records beside the files."""
         old_version = self.observed.installed.version
         if not self.needs_install:
@@ -206,7 +206,7 @@ class Forward(object):
             "package": {"name": old_name, "version": old_version},
             "put_back": self.request.put_back,
             "displaced": [dict(package._asdict()) for package in self.request.displaced],
-        }  # type: Dict[str, Any]
+        }  # type: dict[str, t.Any]
         if self.request.package.name != old_name:
             facts["successor"] = self.request.package.name
         facts.update(self.context.service_state.facts(old_name))

@@ -16,6 +16,7 @@ import os
 import re
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._host import journal, procfs
 from .._host.command import run_command
 from .._host.job import monotonic
@@ -25,14 +26,6 @@ from .._http.ready import (
 )
 from .._runtime.current import runtime
 from .._text import plural
-from .._typing import (  # noqa: F401
-    Any,
-    Dict,
-    List,
-    Optional,
-    Sequence,
-    Tuple,
-)
 
 SYSTEMD = "/run/systemd/system"
 PATIENCE = 20.0
@@ -48,7 +41,7 @@ ENDED = re.compile(r"[Mm]ain process exited|Scheduled restart job|scheduling res
 
 
 def check(state_dir, service, probe, period=None, product="", phases=CHANGES):
-    # type: (str, str, Optional[Probe], Optional[float], str, Sequence[str]) -> Dict[str, Any]
+    # type: (str, str, t.Optional[Probe], t.Optional[float], str, t.Sequence[str]) -> dict[str, t.Any]
     """Return the problem, or "", and the number of recorded crashes.
 
     period: only the crashes of so many seconds are a problem. The operator has accepted the earlier ones.
@@ -82,7 +75,7 @@ def check(state_dir, service, probe, period=None, product="", phases=CHANGES):
 
 
 def read_unit_log(lines):
-    # type: (List[str]) -> Tuple[int, bool]
+    # type: (list[str]) -> tuple[int, bool]
     """Return how often a unit's server has ended unasked, and whether a stop or a reload was requested."""
     crashes = 0
     was_requested = False
@@ -104,18 +97,18 @@ class _Supervisor(object):
 
     def __init__(self, service):
         # type: (str) -> None
-        self._container = None  # type: Any
+        self._container = None  # type: t.Any
         if runtime().selection:
             self._container = runtime()
             service = self._container.selection["unit"]
         self.is_engine = bool(self._container and not service)
-        self._unit = {}  # type: Dict[str, str]
+        self._unit = {}  # type: dict[str, str]
         if service and os.path.isdir(SYSTEMD):
             shown = run_command(["systemctl", "show", "--property", "Id,MainPID,NRestarts", "--", service]).out
             self._unit = dict(re.findall(r"(?m)^(\w+)=(.*)$", shown))
 
     def history(self, since, started_at):
-        # type: (float, float) -> Tuple[int, bool]
+        # type: (float, float) -> tuple[int, bool]
         """Return the same as read_unit_log() for the time since a moment. started_at: the server's last start."""
         crashes, was_requested = read_unit_log(self.log_since(since))
         if started_at > since:  # the log may be rotated or missing
@@ -123,7 +116,7 @@ class _Supervisor(object):
         return crashes, was_requested
 
     def log_since(self, moment):
-        # type: (float) -> List[str]
+        # type: (float) -> list[str]
         if not self._unit:
             return []
         since = "@{0}".format(int(moment))
@@ -139,7 +132,7 @@ class _Supervisor(object):
         return restarts
 
     def server_pid(self, probe):
-        # type: (Optional[Probe]) -> int
+        # type: (t.Optional[Probe]) -> int
         """Return the server's pid, or 0."""
         if self._container:
             server = self._container.server()
@@ -158,7 +151,7 @@ def _start_time(pid):
 
 
 def _await_answer(probe, seconds):
-    # type: (Optional[Probe], float) -> str
+    # type: (t.Optional[Probe], float) -> str
     """Return how the server fails to answer, or ""."""
     if not probe:
         return ""

@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from .._typing import Any, Callable  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 
 
 class Hooks(object):
@@ -32,7 +32,7 @@ class Hooks(object):
         """Let the server finish work that a clean stop would cancel. It still serves its clients."""
 
     def configure_service(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         """Prepare the service definition for the new version. Runs before and after the installation."""
         return False
 
@@ -42,11 +42,11 @@ class Hooks(object):
         return False
 
     def downgrade_data(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         """Make data that the new version has opened readable for the old one. The service is stopped."""
         return False
 
     def before_stop(self, journal):
-        # type: (Any) -> bool
+        # type: (t.Any) -> bool
         """Take a last look at a running service, just before it stops."""
         return False

@@ -15,12 +15,12 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError  # noqa: F401 (read by type comments)
 from .._host import latest, restart_record
 from .._host.job import Lock, Log
 from .._host.store import make_dir, read_json, write_json
 from .._product_names import product_of
-from .._typing import Any, Callable, Dict, Optional  # noqa: F401
 from . import steps
 
 RESULT = (
@@ -49,7 +49,7 @@ DECIMALS = 4
 
 
 def new_record(swap_id, state, run):
-    # type: (str, str, str) -> Dict[str, Any]
+    # type: (str, str, str) -> dict[str, t.Any]
     """Return the record of a swap that has done nothing yet."""
     return {
         "id": swap_id,
@@ -76,7 +76,7 @@ def new_record(swap_id, state, run):
 
 
 def inherit_outages(record, former):
-    # type: (Dict[str, Any], Dict[str, Any]) -> None
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> None
     """Keep the latest outages of earlier swaps, because the tasks and queries that they skipped may still be due.
 
     Each has the times stopped and up. up is None until a swap has seen the server respond again.
@@ -86,7 +86,7 @@ def inherit_outages(record, former):
 
 
 def result_of(record):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the module's result. A key that the record lacks is ""."""
     result = {name: record.get(name, "") for name in RESULT}
     if result["error"] and "error_parts" in record:
@@ -106,7 +106,7 @@ class Store(object):
         self._latest = latest.swap(directory, product_of(swap_id))
 
     def read(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the record of an unfinished swap of any product, or else of this product's latest, or {}."""
         record = read_json(self._latest.host_path)
         if record and not record.get("finished"):
@@ -114,7 +114,7 @@ class Store(object):
         return self._latest.read()
 
     def write(self, record):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         self._latest.write(record)
 
 
@@ -129,11 +129,11 @@ class RestartStore(Store):
         self._path = restart_record.swap_path(directory, swap_id)
 
     def read(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         return read_json(self._path)
 
     def write(self, record):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         make_dir(os.path.dirname(self._path))
         write_json(self._path, record)
 
@@ -149,16 +149,16 @@ class Journal(object):
     """Keeps a swap's record. now() is the wall clock, clock() is monotonic, and write(record) stores the record."""
 
     def __init__(self, record, now, clock, write):
-        # type: (Dict[str, Any], Callable[[], float], Callable[[], float], Callable[[Dict[str, Any]], None]) -> None
+        # type: (dict[str, t.Any], t.Callable[[], float], t.Callable[[], float], t.Callable[[dict[str, t.Any]], None]) -> None
         self.record = record
         self._now = now
         self._clock = clock
         self._write = write
-        self._stopped_on_clock = None  # type: Optional[float]
-        self._went_down_at = None  # type: Optional[float]
+        self._stopped_on_clock = None  # type: t.Optional[float]
+        self._went_down_at = None  # type: t.Optional[float]
 
     def step(self, name, action):
-        # type: (str, Callable[[], Any]) -> Any
+        # type: (str, t.Callable[[], t.Any]) -> t.Any
         """Run and record one step, and return the action's result. An action that had nothing to do returns False."""
         entry = {"name": name, "started": self._now(), "seconds": 0.0, "status": "running"}
         started_on_clock = self._clock()
@@ -197,7 +197,7 @@ class Journal(object):
             pass
 
     def attempt(self, action):
-        # type: (Callable[[], None]) -> None
+        # type: (t.Callable[[], None]) -> None
         """Run an action that completes the backup. Once the service is changed, a full disk is only reported."""
         try:
             action()
@@ -271,7 +271,7 @@ class Journal(object):
             self.record["downtime"] = round(max(0.0, self._now() - self.record["stopped_at"]), DECIMALS)
 
     def finish(self, outcome, error=None):
-        # type: (str, Optional[FleetError]) -> None
+        # type: (str, t.Optional[FleetError]) -> None
         """Record the outcome."""
         if self.record["is_down"]:
             self._count_downtime()

@@ -21,9 +21,9 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host import duplicates, files, links
 from .._host.store import make_dir, read_json, write_json
-from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .places import next_further
 
 COMPLETE = "keep"
@@ -42,7 +42,7 @@ SETTLED = 2.0
 
 
 def plan_entries(keep):
-    # type: (List[str]) -> List[Dict[str, Any]]
+    # type: (list[str]) -> list[dict[str, t.Any]]
     """Return the entry in before.json of each kept path: its real path, its future copy, and whether it exists."""
     entries = []
     for number, kept_path in enumerate(keep):
@@ -55,24 +55,24 @@ class KeepCopy(object):
     """The copy of the kept paths in a backup directory. before() returns that backup's before.json."""
 
     def __init__(self, directory, before):
-        # type: (str, Callable[[], Dict[str, Any]]) -> None
+        # type: (str, t.Callable[[], dict[str, t.Any]]) -> None
         self._directory = directory
         self._before = before
         # It is beside the backup, which the swap may still retire.
         self._ahead = os.path.join(os.path.dirname(directory), "ahead")
         # Once begin() has run: the files that were last modified before this time are in keep.partial/.
-        self._settled_before = None  # type: Optional[float]
+        self._settled_before = None  # type: t.Optional[float]
 
     def _path(self, name):
         # type: (str) -> str
         return os.path.join(self._directory, name)
 
     def _planned_entries(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         return self._before().get("keep", [])
 
     def _copied_entries(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return the entries of the copy; none until it is complete."""
         if not self.exists():
             return []
@@ -84,14 +84,14 @@ class KeepCopy(object):
         return os.path.isdir(self._path(COMPLETE))
 
     def paths(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the paths that the complete copy holds."""
         return [entry["path"] for entry in self._copied_entries() if entry["existed"]]
 
     # Copying
 
     def prepare(self, keep, now):
-        # type: (List[str], float) -> None
+        # type: (list[str], float) -> None
         """Copy the settled files to ahead/, where begin() of a later swap finds them."""
         paths = [links.resolve(path) for path in keep]
         settled_before = now - SETTLED
@@ -132,7 +132,7 @@ class KeepCopy(object):
         os.rename(partial, self._path(COMPLETE))
 
     def _entries_to_copy(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         return [entry for entry in self._planned_entries() if entry["existed"]]
 
     def _make_empty(self, name):
@@ -157,7 +157,7 @@ class KeepCopy(object):
     # Comparing
 
     def find_damaged(self):
-        # type: () -> Optional[str]
+        # type: () -> t.Optional[str]
         """Return the first copy that has changed since it was sealed, if any."""
         for sealed in read_json(self._path(DIGESTS)).get("copies", []):
             copy = self._path(sealed["copy"])
@@ -174,7 +174,7 @@ class KeepCopy(object):
         return False
 
     def has_moved(self, keep):
-        # type: (List[str]) -> bool
+        # type: (list[str]) -> bool
         """Return whether the service now uses only other paths than those that were copied."""
         if not keep:
             return False
@@ -203,7 +203,7 @@ class KeepCopy(object):
         return bool(self._before().get("put_back") == PUT_BACK_ALWAYS)
 
     def restore(self, note):
-        # type: (Callable[[str], None]) -> str
+        # type: (t.Callable[[str], None]) -> str
         """Set the current data aside and restore the copy. Return the directory, or the suffix, of that data."""
         marker = self._path(RESTORE_MARKER)
         if os.path.exists(marker):
@@ -222,7 +222,7 @@ class KeepCopy(object):
         return aside
 
     def _set_later_writes_aside(self, aside):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Save the kept paths again if they have files that an interrupted restore did not put there. Return where."""
         if not self.is_always_restored():
             for entry in self._copied_entries():
@@ -263,7 +263,7 @@ class KeepCopy(object):
 
 
 def _copy_in(directory, entry):
-    # type: (str, Dict[str, Any]) -> str
+    # type: (str, dict[str, t.Any]) -> str
     """Return the place of a kept path in a directory that is laid out like keep/."""
     return os.path.join(directory, os.path.basename(entry["copy"]))
 

@@ -14,10 +14,10 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host import files
 from .._host.job import Lock, detach, wait_until
 from .._host.store import make_dir, write_json
-from .._typing import Any, Callable  # noqa: F401
 
 SECONDS = 120.0
 
@@ -36,7 +36,7 @@ class Lease(object):
         return not self._lock.is_free()
 
     def stop(self, make_service, package_lock):
-        # type: (Callable[[], Any], Any) -> None
+        # type: (t.Callable[[], t.Any], t.Any) -> None
         """Take the package manager's lock, stop the service, and leave both to a new background process."""
         make_dir(os.path.dirname(self.log))
         self.end()
@@ -46,7 +46,7 @@ class Lease(object):
         background_service = make_service()
 
         def spawn(action):
-            # type: (Callable[[], None]) -> None
+            # type: (t.Callable[[], None]) -> None
             detach(action, self.log)
 
         def take_over():

@@ -13,6 +13,7 @@ import os
 import re
 import time
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import procfs, service_info
 from .._host.command import PATH, run_command
@@ -25,7 +26,6 @@ from .._packages.deb.manager import Dpkg
 from .._packages.installed import COMMAND_NOT_FOUND
 from .._packages.layout import LinkGuard
 from .._packages.rpm.manager import Rpm
-from .._typing import Any, Callable, Dict, List, Optional, Tuple, Union  # noqa: F401
 from .request import Node, Request, file_from, package_from
 from .sleep import without_sleep
 
@@ -35,7 +35,7 @@ INSTALL_LIMIT = 7200.0
 
 
 def request_from(parameters):
-    # type: (Dict[str, Any]) -> Request
+    # type: (dict[str, t.Any]) -> Request
     """Return the request. Raises FleetError for an invalid id, or a file's invalid owner or mode."""
     if not SAFE_ID.match(parameters["id"]):
         raise FleetError(
@@ -64,7 +64,7 @@ def request_from(parameters):
 
 
 def probes_from(ready, rollback_ready):
-    # type: (Dict[str, Any], Optional[Dict[str, Any]]) -> Tuple[Probe, Probe]
+    # type: (dict[str, t.Any], t.Optional[dict[str, t.Any]]) -> tuple[Probe, Probe]
     """Return the probes of the new and the old version. By default the old one accepts any version at the same URL."""
     if not rollback_ready:
         rollback_ready = dict(ready, version="")
@@ -72,7 +72,7 @@ def probes_from(ready, rollback_ready):
 
 
 def node_from(parameters, log, parts=None):
-    # type: (Dict[str, Any], Log, Optional[Tuple[Any, Any, Any]]) -> Node
+    # type: (dict[str, t.Any], Log, t.Optional[tuple[t.Any, t.Any, t.Any]]) -> Node
     """Return the access to the node. parts: the service, package manager and processes, if they are not the host's."""
     probe, old_probe = probes_from(parameters["ready"], parameters["rollback_ready"])
     service, packages, processes = parts or _host_parts(parameters, log)
@@ -100,25 +100,25 @@ def node_from(parameters, log, parts=None):
 
 
 def _host_parts(parameters, log):
-    # type: (Dict[str, Any], Log) -> Tuple[Any, Any, Any]
+    # type: (dict[str, t.Any], Log) -> tuple[t.Any, t.Any, t.Any]
     """Return the host's own service, package manager and processes."""
 
     def launch_logged(argv):
-        # type: (List[str]) -> Any
+        # type: (list[str]) -> t.Any
         return launch(argv, log.path)
 
     service = manager(parameters["service"], launch_logged, finish)
     if parameters.get("binary"):
         return service, _archive_manager(parameters), procfs
 
-    install = functools.partial(_run_installer, service, log)  # type: Callable[[List[str]], Any]
+    install = functools.partial(_run_installer, service, log)  # type: t.Callable[[list[str]], t.Any]
     if parameters.get("skip_sleep") and isinstance(service, Systemd):  # an init script does start the service
         install = functools.partial(_install_without_sleep, install, parameters["state_dir"])
     return service, _system_manager(parameters, install), procfs
 
 
 def _run_installer(service, log, argv):
-    # type: (Any, Log, List[str]) -> Tuple[Optional[int], str]
+    # type: (t.Any, Log, list[str]) -> tuple[t.Optional[int], str]
     """Run a package manager, and return its exit code (None after a timeout) and its logged output."""
     position = log.position()
     exit_code = service.run_unblocked(argv, INSTALL_LIMIT)
@@ -126,16 +126,16 @@ def _run_installer(service, log, argv):
 
 
 def _install_without_sleep(install, state_dir, argv):
-    # type: (Callable[[List[str]], Any], str, List[str]) -> Any
+    # type: (t.Callable[[list[str]], t.Any], str, list[str]) -> t.Any
     with without_sleep(state_dir) as prefix:
         return install(prefix + argv)
 
 
 def _system_manager(parameters, install):
-    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Union[Dpkg, Rpm]
+    # type: (dict[str, t.Any], t.Callable[[list[str]], t.Any]) -> t.Union[Dpkg, Rpm]
     """Return dpkg or rpm, with its lock and the guard of the operator's links."""
     if _uses_rpm(parameters):
-        packages = Rpm(install, time.sleep)  # type: Union[Dpkg, Rpm]
+        packages = Rpm(install, time.sleep)  # type: t.Union[Dpkg, Rpm]
         packages.lock = lock.of_rpm(run_command)
     else:
         packages = Dpkg(install, time.sleep)
@@ -145,7 +145,7 @@ def _system_manager(parameters, install):
 
 
 def _uses_rpm(parameters):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether the given packages are rpms or, if none is given, whether the node lacks dpkg."""
     package = parameters["package"] or parameters["rollback_package"]
     if package:
@@ -154,7 +154,7 @@ def _uses_rpm(parameters):
 
 
 def _archive_manager(parameters):
-    # type: (Dict[str, Any]) -> ArchiveManager
+    # type: (dict[str, t.Any]) -> ArchiveManager
     processes = procfs.find(os.path.basename(parameters["binary"]))
     init_system = service_info.init_system(run_command)
     service = service_info.service(parameters["service"], init_system, processes, run_command)

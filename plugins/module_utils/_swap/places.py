@@ -18,13 +18,13 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import duplicates, files, links
 from .._host.mounts import Mounts, mount_table
 from .._host.paths import list_dir, matches, path_text
 from .._host.store import make_dir
 from .._runtime.layout import is_below
-from .._typing import Iterable, List, Optional, Sequence, Set  # noqa: F401
 
 NEWER = ".dbfleet-newer-{0}"
 RESTORE_SUFFIX = ".dbfleet-restore"
@@ -37,7 +37,7 @@ READ_ONLY = 1
 
 
 def free_suffix(bases):
-    # type: (Iterable[str]) -> str
+    # type: (t.Iterable[str]) -> str
     """Return the first suffix for moving data aside that none of these paths has used."""
     paths = list(bases)
     number = 1
@@ -47,7 +47,7 @@ def free_suffix(bases):
 
 
 def with_further(aside):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return a directory of data that was moved aside and its further directories, as far as they exist."""
     parent, name = os.path.split(aside)
     further = [path for path in matches(parent, "*-[0-9]*") if os.path.basename(path).startswith(name + "-")]
@@ -66,7 +66,7 @@ def next_further(aside):
 
 
 def require_mounted(mount_points):
-    # type: (Iterable[str]) -> None
+    # type: (t.Iterable[str]) -> None
     """Refuse to resume without a disk of the data, as after a reboot. Its place would pass for empty."""
     missing = sorted(set(mount_points) - set(mount_table()))
     if missing:
@@ -78,7 +78,7 @@ class Place(object):
     """source: the path in the backup. live: what it resolves to now. spared: the paths below live that stay."""
 
     def __init__(self, source, live, base, is_file, spared):
-        # type: (str, str, str, bool, List[str]) -> None
+        # type: (str, str, str, bool, list[str]) -> None
         self.source = source
         self.live = live
         self.base = base
@@ -114,12 +114,12 @@ class Place(object):
     # Inspection
 
     def can_rename(self, directory=None):
-        # type: (Optional[str]) -> bool
+        # type: (t.Optional[str]) -> bool
         """Return whether the entries of a directory in this place, by default the top one, move without a copy."""
         return Mounts().same(directory or self.directory, self.base + RESTORE_SUFFIX)
 
     def mount_points(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the mount points at or below the live path, except spared ones."""
         return sorted(point for point in mount_table() if is_below(point, self.live) and not self._is_spared(point))
 
@@ -128,7 +128,7 @@ class Place(object):
         return any(is_below(live, spared) for spared in self.spared)
 
     def disks(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the mount points that hold the place, or a part of it."""
         above = [point for point in mount_table() if is_below(os.path.dirname(self.live), point)]
         return sorted(above + self.mount_points())
@@ -146,12 +146,12 @@ class Place(object):
                 raise FleetError(problem, remedy="mount it read-write", reason="directory")
 
     def content(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the paths that make up the current data."""
         return [os.path.join(self.directory, name) for name in self._entries(self.directory)]
 
     def _entries(self, top):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return what moves as a whole, relative to the live directory or to a copy of it."""
         if self.is_file:
             names = [os.path.basename(self.live) + suffix for suffix in ("",) + COMPANIONS]
@@ -160,7 +160,7 @@ class Place(object):
         return self._entries_around(staying, top, "")
 
     def _entries_around(self, staying, top, below):
-        # type: (List[str], str, str) -> List[str]
+        # type: (list[str], str, str) -> list[str]
         """Return the entries below top that neither are nor contain one of the live paths that stay."""
         found = []
         for name in list_dir(os.path.join(top, below)):
@@ -206,7 +206,7 @@ class Place(object):
             self.fill(self.base + suffix, suffix)
 
     def vacate(self, suffix, copies=()):
-        # type: (str, Sequence[str]) -> None
+        # type: (str, t.Sequence[str]) -> None
         """Empty the place. A file is removed if it is aside already, or in one of these copies of the live path."""
         aside = self.base + suffix
         for name in self._entries(self.directory):
@@ -226,7 +226,7 @@ class Place(object):
         self._transfer(names, origin, self.directory)
 
     def _evict(self, names, suffix):
-        # type: (List[str], str) -> None
+        # type: (list[str], str) -> None
         """Move live entries to a further directory."""
         self._transfer(names, self.directory, next_further(self.base + suffix))
         for name in names:
@@ -237,9 +237,9 @@ class Place(object):
         return self.can_rename(os.path.dirname(os.path.join(self.directory, name)))
 
     def _transfer(self, names, origin, destination):
-        # type: (List[str], str, str) -> None
+        # type: (list[str], str, str) -> None
         """Rename or copy entries into or out of the live directory, and flush them. Their new names must be free."""
-        changed = set()  # type: Set[str]
+        changed = set()  # type: set[str]
         for name in names:
             source = os.path.join(origin, name)
             target = os.path.join(destination, name)

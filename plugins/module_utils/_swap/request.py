@@ -13,8 +13,8 @@ import grp
 import os
 import pwd
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from .._typing import Any, Dict, Optional  # noqa: F401
 
 # The states that can be requested. Each is also the outcome of a swap that ends in it.
 SWAPPED = "swapped"
@@ -96,12 +96,12 @@ Observation = collections.namedtuple(
 
 
 def package_from(option):
-    # type: (Optional[Dict[str, Any]]) -> Optional[Package]
+    # type: (t.Optional[dict[str, t.Any]]) -> t.Optional[Package]
     return Package(**option) if option else None
 
 
 def file_from(option):
-    # type: (Dict[str, Any]) -> FileSpec
+    # type: (dict[str, t.Any]) -> FileSpec
     """Convert an element of the option files. Raises FleetError for an unknown owner or group, or an invalid mode."""
     mode = option.get("mode")
     try:
@@ -115,7 +115,7 @@ def file_from(option):
 
 
 def _uid(owner):
-    # type: (Optional[str]) -> Optional[int]
+    # type: (t.Optional[str]) -> t.Optional[int]
     if owner is None:
         return None
     if owner.isdigit():
@@ -127,7 +127,7 @@ def _uid(owner):
 
 
 def _gid(group):
-    # type: (Optional[str]) -> Optional[int]
+    # type: (t.Optional[str]) -> t.Optional[int]
     if group is None:
         return None
     if group.isdigit():
@@ -139,7 +139,7 @@ def _gid(group):
 
 
 def wanted_properties(spec, former):
-    # type: (FileSpec, Dict[str, Any]) -> Dict[str, Any]
+    # type: (FileSpec, dict[str, t.Any]) -> dict[str, t.Any]
     """Return a file's owner and mode: as requested, else those of the file it replaces, else the defaults."""
     return {
         "uid": former.get("uid", os.geteuid()) if spec.uid is None else spec.uid,

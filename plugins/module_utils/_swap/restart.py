@@ -18,6 +18,7 @@ __metaclass__ = type
 import os
 import traceback
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import change_record, restart_record, staleness
 from .._host.error_output import with_logged_error
@@ -25,7 +26,6 @@ from .._host.files import remove_entry, remove_file
 from .._host.job import wait_until
 from .._host.paths import list_dir
 from .._host.store import make_dir, write_json
-from .._typing import Any, Callable, Dict, Optional  # noqa: F401
 from . import steps
 from .control import Control  # noqa: F401
 from .data import Snapshots  # noqa: F401
@@ -46,7 +46,7 @@ class Restart(object):
     """One call. request: the options of node_swap. spawn(action, log) runs action in a detached process."""
 
     def __init__(self, request, control, store, snapshots, spawn):
-        # type: (Dict[str, Any], Control, RestartStore, Snapshots, Callable[[Callable[[], None], str], None]) -> None
+        # type: (dict[str, t.Any], Control, RestartStore, Snapshots, t.Callable[[t.Callable[[], None], str], None]) -> None
         self._request = request
         self._control = control
         self._node = control.node
@@ -54,12 +54,12 @@ class Restart(object):
         self._snapshots = snapshots
         self._spawn = spawn
         self._marker = restart_record.stop_marker(store.work_dir)
-        self._starting = None  # type: Optional[Starting]
+        self._starting = None  # type: t.Optional[Starting]
         record = new_record(request["id"], request["state"], request["run"])
         self._journal = Journal(record, self._node.now, self._node.clock, store.write)
 
     def perform(self, wait):
-        # type: (float) -> Dict[str, Any]
+        # type: (float) -> dict[str, t.Any]
         """Begin or follow the work, and wait at most so many seconds. The result says whether it has finished."""
         request = self._request
         lock = self._store.lock
@@ -86,12 +86,12 @@ class Restart(object):
         return str(holder["run"])
 
     def _follow(self, run, wait):
-        # type: (str, float) -> Dict[str, Any]
+        # type: (str, float) -> dict[str, t.Any]
         result = follow(self._store, run, wait, self._node.sleep)
         return result or dict(result_of(self._journal.record), run=run, progress=0)
 
     def _begin(self, former):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         record = self._journal.record
         inherit_outages(record, former)
         if not self._node.service.state().running:
@@ -214,7 +214,7 @@ class Restart(object):
 
 
 def clear(store, change, remove_snapshots):
-    # type: (RestartStore, str, Callable[[str], None]) -> None
+    # type: (RestartStore, str, t.Callable[[str], None]) -> None
     """End a restart. In this order, an interruption leaves nothing that the next one would take for its own."""
     remove_file(restart_record.stop_marker(store.work_dir))
     remove_snapshots(store.work_dir)

@@ -23,9 +23,9 @@ __metaclass__ = type
 import functools
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, problem_of
 from .._packages.package_manager import Installed
-from .._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from . import completion, steps
 from .backup import Backup
 from .context import Context  # noqa: F401
@@ -87,7 +87,7 @@ class Rollback(object):
         if self.was_new_serving:
             journal.attempt(self.backup.mark_served)
         self.has_new_never_served = has_watched_start and not self.was_new_serving and not self.backup.has_served()
-        self.starting = None  # type: Optional[Starting]
+        self.starting = None  # type: t.Optional[Starting]
         # The files of the serving new version, in case the rollback has to be reversed.
         self._new_files = Backup(os.path.join(self.backup.directory, "current"), self.backup.directory)
         self._has_undone_data = False
@@ -138,7 +138,7 @@ class Rollback(object):
             self.context.prepare_snapshot()
 
     def _actions(self):
-        # type: () -> Dict[str, Callable[[], bool]]
+        # type: () -> dict[str, t.Callable[[], bool]]
         """Return the method of each step that this swap has, by the step's name."""
         actions = {
             steps.STOP: self.stop,
@@ -155,7 +155,7 @@ class Rollback(object):
         return actions
 
     def _step(self, name, action):
-        # type: (str, Callable[[], Any]) -> Any
+        # type: (str, t.Callable[[], t.Any]) -> t.Any
         return self.journal.step(steps.UNDO + name, action)
 
     # The steps
@@ -275,7 +275,7 @@ class Rollback(object):
         return had_leftovers or bool(paths)
 
     def _install_packages(self, paths):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         context = self.context
         self._guard_conffiles(context.conffiles.begin)
         self.journal.attempt(functools.partial(context.service_state.save, context.package_name()))
@@ -314,7 +314,7 @@ class Rollback(object):
         self.node.service.reset_start_timeout(0.0)
 
     def _guard_conffiles(self, method, **options):
-        # type: (Callable[..., None], Any) -> None
+        # type: (t.Callable[..., None], t.Any) -> None
         """Call a method of the ConffileGuard for the swap's packages, and only report a failure."""
         try:
             method(self.context.package_names(), **options)

@@ -19,11 +19,11 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host import change_record
 from .._host.job import wait_until
 from .._host.store import make_dir
-from .._typing import Any, Callable, Dict, Optional, Sequence  # noqa: F401
 from . import check, completion, steps
 from .backup import Backup
 from .context import Context
@@ -53,10 +53,10 @@ class Call(object):
         request,  # type: Request
         node,  # type: Node
         store,  # type: Store
-        spawn,  # type: Callable[[Callable[[], None], str], None]
-        data=(),  # type: Sequence[DataChange]
+        spawn,  # type: t.Callable[[t.Callable[[], None], str], None]
+        data=(),  # type: t.Sequence[DataChange]
         snapshots=NO_SNAPSHOTS,  # type: Snapshots
-        hooks=None,  # type: Optional[Hooks]
+        hooks=None,  # type: t.Optional[Hooks]
     ):
         # type: (...) -> None
         self.request = request
@@ -68,7 +68,7 @@ class Call(object):
         self.context.is_resumed = check.is_underway(store.read(), request)
 
     def predict(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the check mode result."""
         former = self.store.read()
         observed = self.context.observe()
@@ -97,7 +97,7 @@ class Call(object):
         self.context.uncompress_package(observed)
 
     def perform(self, wait):
-        # type: (float) -> Dict[str, Any]
+        # type: (float) -> dict[str, t.Any]
         """Run the swap and wait at most so many seconds; the result says whether it finished."""
         make_dir(self.store.directory)
         holder = {"id": self.request.id, "state": self.request.state, "run": self.request.run, "pid": os.getpid()}
@@ -113,7 +113,7 @@ class Call(object):
         return self._follow(self.request.run, wait)
 
     def _join(self, wait):
-        # type: (float) -> Dict[str, Any]
+        # type: (float) -> dict[str, t.Any]
         """Follow the running swap if it is the requested one, else refuse."""
         holder = wait_until(self.store.lock.holder, HOLDER_SECONDS, self.node.sleep)
         if holder.get("id") != self.request.id or holder.get("state") != self.request.state:
@@ -126,7 +126,7 @@ class Call(object):
         return self._follow(holder["run"], wait)
 
     def _stored_result(self):
-        # type: () -> Optional[Dict[str, Any]]
+        # type: () -> t.Optional[dict[str, t.Any]]
         """Return this run's result if its swap finished after an earlier call. Refuse if another swap is unfinished."""
         record = self.store.read()
         if record.get("finished") and record["run"] == self.request.run:
@@ -137,7 +137,7 @@ class Call(object):
     # Starting a swap
 
     def _start(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Inspect the node, validate the request and spawn the swap, unless nothing is left to do."""
         former = self.store.read()
         record = new_record(self.request.id, self.request.state, self.request.run)
@@ -168,7 +168,7 @@ class Call(object):
         return result_of(record)
 
     def _observe_and_lock(self, journal, former):
-        # type: (Journal, Dict[str, Any]) -> Observation
+        # type: (Journal, dict[str, t.Any]) -> Observation
         """Return the node's state, and take the package manager's lock if the swap needs it."""
         observed = self.context.observe()
         lock = self.node.packages.lock
@@ -187,7 +187,7 @@ class Call(object):
         """Run the swap in a detached process, which takes over the package manager's lock."""
 
         def spawn(action):
-            # type: (Callable[[], None]) -> None
+            # type: (t.Callable[[], None]) -> None
             self.spawn(action, self.store.log.path)
 
         def run_swap():
@@ -208,7 +208,7 @@ class Call(object):
     # A node that needs no change
 
     def _is_complete(self, observed, former):
-        # type: (Observation, Dict[str, Any]) -> bool
+        # type: (Observation, dict[str, t.Any]) -> bool
         """Return whether the node is already in the requested state."""
         is_recorded = self._has_requested_outcome(former) and bool(former.get("finished"))
         if self.request.state == RESTORED:
@@ -216,18 +216,18 @@ class Call(object):
         return completion.is_swapped(self.context, observed, is_recorded)
 
     def _has_requested_outcome(self, record):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         return record.get("id") == self.request.id and record.get("outcome") == self.request.state
 
     def _unchanged_result(self, former):
-        # type: (Dict[str, Any]) -> Dict[str, Any]
+        # type: (dict[str, t.Any]) -> dict[str, t.Any]
         result = self._result_without_steps(UNCHANGED)
         if self._has_requested_outcome(former):  # the controller may have missed that swap's result
             result["downtime"] = former["downtime"]
         return result
 
     def _finish_interrupted_record(self, record):
-        # type: (Dict[str, Any]) -> Dict[str, Any]
+        # type: (dict[str, t.Any]) -> dict[str, t.Any]
         """Complete the record of a swap that was interrupted although its goal is reached, and return its result."""
         backup = self.context.backup
         self.node.service.release()
@@ -256,7 +256,7 @@ class Call(object):
         return result_of(record)
 
     def _result_without_steps(self, outcome):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         record = new_record(self.request.id, self.request.state, self.request.run)
         record["finished"] = True
         record["outcome"] = outcome
@@ -267,7 +267,7 @@ class Call(object):
     # Waiting for a swap
 
     def _follow(self, run, wait):
-        # type: (str, float) -> Dict[str, Any]
+        # type: (str, float) -> dict[str, t.Any]
         """Wait until a run's swap finishes, its process dies or the time is up, and return its current result."""
         result = follow(self.store, run, wait, self.node.sleep)
         if result is None:
@@ -276,7 +276,7 @@ class Call(object):
 
 
 def _continue_record(record, former, observed):
-    # type: (Dict[str, Any], Dict[str, Any], Observation) -> None
+    # type: (dict[str, t.Any], dict[str, t.Any], Observation) -> None
     """Mark a new record as resuming an interrupted swap, and carry over its downtime."""
     record["resumed"] = True
     record["notes"].append(_resume_note(former))
@@ -287,7 +287,7 @@ def _continue_record(record, former, observed):
 
 
 def _measured_downtime(record):
-    # type: (Dict[str, Any]) -> Optional[float]
+    # type: (dict[str, t.Any]) -> t.Optional[float]
     """Return the downtime of a swap that stopped the service, or None if the service came up without the swap."""
     if record.get("is_down") or not record["downtime"]:
         return None
@@ -295,5 +295,5 @@ def _measured_downtime(record):
 
 
 def _resume_note(former):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     return "resumed after an interruption in step {0}".format(former.get("step") or "(none)")

@@ -15,18 +15,18 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host import files, links
 from .._host.procfs import (
     Process,  # noqa: F401
     read_text,
 )
-from .._typing import Any, Dict, List, Optional  # noqa: F401
 
 RUN = "/var/run"
 
 
 def record(names, processes):
-    # type: (List[str], Any) -> List[Dict[str, Any]]
+    # type: (list[str], t.Any) -> list[dict[str, t.Any]]
     """Return the runtime directories of these names with their subdirectories and live PID files, parents first."""
     entries = []
     for name in sorted({name for name in names if name}):
@@ -41,7 +41,7 @@ def record(names, processes):
 
 
 def _process_of_pid_file(path, processes):
-    # type: (str, Any) -> Optional[Process]
+    # type: (str, t.Any) -> t.Optional[Process]
     """Return the running process that a file names, if it is a PID file."""
     if not path.endswith(".pid") or not os.path.isfile(path):
         return None
@@ -52,7 +52,7 @@ def _process_of_pid_file(path, processes):
 
 
 def restore(entries, processes):
-    # type: (List[Dict[str, Any]], Any) -> List[str]
+    # type: (list[dict[str, t.Any]], t.Any) -> list[str]
     """Restore what record() returned, and return the changed paths."""
     changed = []
     for entry in entries:
@@ -66,7 +66,7 @@ def restore(entries, processes):
 
 
 def _restore_directory(entry):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Create a missing directory, and restore its owner and mode. Return whether anything changed."""
     was_missing = not os.path.lexists(entry["path"])
     if was_missing:
@@ -78,7 +78,7 @@ def _restore_directory(entry):
 
 
 def _restore_pid_file(entry, processes):
-    # type: (Dict[str, Any], Any) -> bool
+    # type: (dict[str, t.Any], t.Any) -> bool
     """Write a missing PID file if its process still runs. Return whether it was written."""
     process = processes.process(entry["pid"])
     if os.path.lexists(entry["path"]):

@@ -19,9 +19,9 @@ __metaclass__ = type
 
 import os
 
+from .. import _annotations as t  # noqa: F401
 from .._host import files, links, procfs
 from .._host.urls import masked_url
-from .._typing import Any, Dict, List  # noqa: F401
 from . import runtime
 from .backup import Backup
 from .request import Node, Request  # noqa: F401
@@ -39,7 +39,7 @@ class ServiceState(object):
         self.backup = backup
         self._installing = Backup(os.path.join(backup.directory, "installing"), backup.directory)
         # By path, the digests of the packaged service files as this process has installed them.
-        self._as_installed = {}  # type: Dict[str, str]
+        self._as_installed = {}  # type: dict[str, str]
 
     def is_pending(self):
         # type: () -> bool
@@ -63,7 +63,7 @@ class ServiceState(object):
         self._installing.take(dests, keep=[], facts=facts)
 
     def facts(self, package):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Return the state to record. package is the installed package's name.
 
         What the backup preserves is included, so a rollback need not repeat the upgrade's options.
@@ -83,7 +83,7 @@ class ServiceState(object):
         }
 
     def _data_directories(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the real paths of the data directories that the request or the backup names, and that exist."""
         recorded = [entry["path"] for entry in self.backup.before().get("folders", []) if entry["below"]]
         named = self.request.directories + recorded
@@ -103,7 +103,7 @@ class ServiceState(object):
     # Restoring
 
     def lost_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the packaged service files that the installation removed, as an rpm's %postun can.
 
         A file is not lost if the service now has one of that name elsewhere.
@@ -117,7 +117,7 @@ class ServiceState(object):
         return [path for path in gone if os.path.basename(path) not in current_names]
 
     def restore(self, is_old_package=False, may_use_backup=False):
-        # type: (bool, bool) -> List[str]
+        # type: (bool, bool) -> list[str]
         """Undo the installation's changes, and return the affected paths.
 
         is_old_package: the old package was installed, so its packaged service files are restored too.
@@ -136,7 +136,7 @@ class ServiceState(object):
         return changed
 
     def _restore_saved_state(self, is_old_package):
-        # type: (bool) -> List[str]
+        # type: (bool) -> list[str]
         saved = self._installing.before()
         _recreate_preserved_directories(saved)
         self._installing.restore_leftovers()
@@ -157,7 +157,7 @@ class ServiceState(object):
         return changed
 
     def _remove_additions(self, saved):
-        # type: (Dict[str, Any]) -> List[str]
+        # type: (dict[str, t.Any]) -> list[str]
         """Remove the files that a script created in a preserved directory, and return them."""
         known = {entry["dest"] for entry in saved["files"]}
         added = []
@@ -173,7 +173,7 @@ class ServiceState(object):
         return added
 
     def _restore_directories(self, state):
-        # type: (Dict[str, Any]) -> List[str]
+        # type: (dict[str, t.Any]) -> list[str]
         """Restore the owners of the data directories, and the runtime directories. Return the paths that changed."""
         changed = []
         for entry in state.get("folders", []):
@@ -183,7 +183,7 @@ class ServiceState(object):
 
 
 def restore_enablement(service, state):
-    # type: (Any, Dict[str, Any]) -> None
+    # type: (t.Any, dict[str, t.Any]) -> None
     """Enable or disable the service as it was. None stands for a state that is neither, and is left alone."""
     was_enabled = state.get("enabled")
     if was_enabled is False and service.enabled():
@@ -199,7 +199,7 @@ def is_persistent(path):
 
 
 def _files_in(paths):
-    # type: (List[str]) -> List[str]
+    # type: (list[str]) -> list[str]
     """Return the paths, with each directory replaced by the files and links below it, except our temporary ones."""
     expanded = [path for path in paths if not os.path.isdir(path)]
     for path in paths:
@@ -213,7 +213,7 @@ def _files_in(paths):
 
 
 def ownerships(directories):
-    # type: (List[str]) -> List[Dict[str, Any]]
+    # type: (list[str]) -> list[dict[str, t.Any]]
     """Return owner and mode of the directories' parents, then their own. below: the content is restored too."""
     parents = {os.path.dirname(path) for path in directories} - set(directories)
     entries = [dict(files.ownership(path), below=False) for path in sorted(parents)]
@@ -222,13 +222,13 @@ def ownerships(directories):
 
 
 def _packaged_service_files(saved):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """Return the saved service files that follow the package."""
     return [entry["dest"] for entry in saved.get("service", []) if not entry["stays"]]
 
 
 def _recreate_preserved_directories(saved):
-    # type: (Dict[str, Any]) -> None
+    # type: (dict[str, t.Any]) -> None
     """Create the preserved directories that went with one package, and that the other lacks."""
     missing = [parent for parent in saved.get("parents", []) if not os.path.lexists(parent["path"])]
     for parent in missing:
@@ -237,7 +237,7 @@ def _recreate_preserved_directories(saved):
 
 
 def _was_edited_after_reboot(path, saved):
-    # type: (str, Dict[str, Any]) -> bool
+    # type: (str, dict[str, t.Any]) -> bool
     """Return whether the node was rebooted after the state was saved, and the file modified after that."""
     # A reboot ends the package's scripts, and the service may have run for a long time since.
     init = procfs.process(INIT_PID)

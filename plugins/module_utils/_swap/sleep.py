@@ -12,9 +12,9 @@ import contextlib
 import os
 import shutil
 
+from .. import _annotations as t  # noqa: F401
 from .._host.command import PATH
 from .._host.store import make_dir
-from .._typing import Iterator, List  # noqa: F401
 
 SLEEP = """#!/bin/sh
 [ "$DPKG_MAINTSCRIPT_PACKAGE $DPKG_MAINTSCRIPT_NAME $*" = "couchdb postinst 5" ] || PATH={0} exec sleep "$@"
@@ -24,7 +24,7 @@ SLEEP = """#!/bin/sh
 
 @contextlib.contextmanager
 def without_sleep(parent):
-    # type: (str) -> Iterator[List[str]]
+    # type: (str) -> t.Iterator[list[str]]
     """Yield the prefix for dpkg's command line. It is empty if parent is full, or mounted noexec."""
     directory = os.path.join(parent, "bin")
     prefix = []

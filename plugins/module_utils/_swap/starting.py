@@ -15,6 +15,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._host.activity import StartProgress
 from .._host.error_output import error_line
@@ -27,7 +28,6 @@ from .._http.ready import (
     Probe,  # noqa: F401
     wait_ready,
 )
-from .._typing import Any, Callable, List, Optional  # noqa: F401
 from .request import Node  # noqa: F401
 
 WATCH_PAUSE = 1.0
@@ -46,7 +46,7 @@ class Starting(object):
     """A service between its start and its first response. job: the start command, or None if it was already running."""
 
     def __init__(self, node, job):
-        # type: (Node, Any) -> None
+        # type: (Node, t.Any) -> None
         self._node = node
         self._job = job
         self._started_at = node.now()
@@ -55,17 +55,17 @@ class Starting(object):
         self._log_position = node.log.position()
         self._service_log_position = node.service_log.position()
         self._next_query = node.clock() + WATCH_PAUSE
-        self._states = []  # type: List[State]
+        self._states = []  # type: list[State]
         self._was_daemon_gone = False
         self.has_exited = False  # the start failed because the process ended, and not because it was slow
 
     def wait(self, probe, answered, on_progress=lambda: None):
-        # type: (Probe, Callable[[], None], Callable[[], None]) -> None
+        # type: (Probe, t.Callable[[], None], t.Callable[[], None]) -> None
         """Wait until the probe passes, then call answered()."""
         node = self._node
 
         def service_pids():
-            # type: () -> List[int]
+            # type: () -> list[int]
             return node.service.pids(self._started_at)
 
         progress = StartProgress(service_pids, self._started_at, probe.timeout, node.clock)
@@ -138,7 +138,7 @@ class Starting(object):
         return failure(self._states)
 
     def _poll_start_command(self):
-        # type: () -> Optional[int]
+        # type: () -> t.Optional[int]
         """Protect the start from others. Return its exit code: None while it runs, and 0 if there is no command."""
         if self._job is None:
             return 0
@@ -151,7 +151,7 @@ class Starting(object):
         return self._job.poll()
 
     def _log_tail(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the first new error in the service's log file, else its output, else that of our commands."""
         logged_error = error_line(self._node.service_log.tail(self._service_log_position, SEARCHED_LOG_LINES))
         if logged_error:

@@ -23,12 +23,12 @@ __metaclass__ = type
 import os
 import traceback
 
+from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, abridged, full_disk_error, is_full
 from .._host import clean_stop
 from .._host.error_output import with_logged_error
 from .._host.paths import list_dir
 from .._packages.package_manager import Fields
-from .._typing import List, Optional  # noqa: F401
 from . import check, steps
 from .context import Context  # noqa: F401
 from .forward import Forward
@@ -88,7 +88,7 @@ class Swap(object):
             self._end(SWAPPED)
 
     def _roll_back(self, upgrade_error, forward):
-        # type: (Optional[FleetError], Optional[Forward]) -> None
+        # type: (t.Optional[FleetError], t.Optional[Forward]) -> None
         """Return to the old version. upgrade_error says why forward failed; a requested rollback has neither."""
         request = self.context.request
         has_watched_start = forward is not None and forward.has_watched_first_start()
@@ -193,7 +193,7 @@ class Swap(object):
         self._end(FAILED, FleetError(problem, remedy=remedy))
 
     def _end(self, outcome, error=None):
-        # type: (str, Optional[FleetError]) -> None
+        # type: (str, t.Optional[FleetError]) -> None
         """Release the service and the package manager, and complete the record."""
         node = self.context.node
         backup = self.context.backup
@@ -219,7 +219,7 @@ def _prefixed(prefix, error):
 
 
 def _files_beside(package):
-    # type: (Optional[Package]) -> List[str]
+    # type: (t.Optional[Package]) -> list[str]
     """Return the files in a package's directory that have its suffix."""
     if not package:
         return []

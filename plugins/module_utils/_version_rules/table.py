@@ -19,7 +19,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from .._typing import Sequence  # noqa: F401
+from .. import _annotations as t  # noqa: F401
 
 
 class Rule:
@@ -32,14 +32,14 @@ class Rule:
         self._is_ending = is_ending
 
     def applies_to(self, version):
-        # type: (Sequence[int]) -> bool
+        # type: (t.Sequence[int]) -> bool
         """Return whether a version has the behavior."""
         if self._is_ending:
             return tuple(version) < self.at
         return tuple(version) >= self.at
 
     def is_crossed(self, source, target):
-        # type: (Sequence[int], Sequence[int]) -> bool
+        # type: (t.Sequence[int], t.Sequence[int]) -> bool
         """Return whether the behavior begins or ends with an upgrade. False for a downgrade."""
         return tuple(source) < self.at <= tuple(target)
 
@@ -105,6 +105,6 @@ class Table:
         return tuple(row.series for row in self.rows if row.fields[field])
 
     def is_crossed(self, field, source, target):
-        # type: (str, Sequence[int], Sequence[int]) -> bool
+        # type: (str, t.Sequence[int], t.Sequence[int]) -> bool
         """Return whether an upgrade enters or passes a series whose field is true. False for a downgrade."""
         return any(tuple(source) < series <= tuple(target) for series in self.series_with(field))

@@ -14,10 +14,10 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._http import connection, session
 from ..._stdlib import quote
-from ..._typing import Any, Callable, Dict, Iterator, List, Mapping, Optional, Tuple  # noqa: F401
 from .request_kinds import BUILDS, kind_of
 from .transport import LONGEST_ERROR, RETRY_PAUSE, SERVER, Response, Transport, http_error  # noqa: F401
 
@@ -30,7 +30,7 @@ CHUNK = 1 << 16
 
 
 def api_version(welcome):
-    # type: (Mapping[str, Any]) -> Tuple[int, ...]
+    # type: (t.Mapping[str, t.Any]) -> tuple[int, ...]
     """Return the CouchDB API version of a welcome response, such as (3, 4, 3), or () if it states none."""
     numbers = re.match(r"\d+(?:\.\d+)*", to_native(welcome.get("version") or ""))
     if not numbers:
@@ -54,14 +54,14 @@ class Api(object):
     """Requests to one server. Every failure is a FleetError with the fact ``reason``."""
 
     def __init__(self, transport, url, node_local_url, retries=2, pause=time.sleep):
-        # type: (Transport, str, str, int, Callable[[float], Any]) -> None
+        # type: (Transport, str, str, int, t.Callable[[float], t.Any]) -> None
         self.url = url
         self._transport = transport
         self._node_local_url = node_local_url
         self._retries = retries
         self._pause = pause
         self._is_failing = False
-        self._api = None  # type: Optional[Tuple[int, ...]]
+        self._api = None  # type: t.Optional[tuple[int, ...]]
 
     @property
     def requests(self):
@@ -70,7 +70,7 @@ class Api(object):
         return self._transport.requests
 
     def welcome(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the response to GET /."""
         welcome = self._parse(self._get_anonymously(""), "GET /")
         with self._parsing("GET /"):
@@ -80,20 +80,20 @@ class Api(object):
         return welcome
 
     def api(self):
-        # type: () -> Tuple[int, ...]
+        # type: () -> tuple[int, ...]
         """Return the cached API version."""
         if self._api is None:
             self.welcome()
         return self._api or ()
 
     def request(self, method, path, body=None):
-        # type: (str, str, Any) -> Any
+        # type: (str, str, t.Any) -> t.Any
         """Return the JSON of a successful response."""
         response = self._send(method, self.url + path, body)
         return self._parse(response, "{0} {1}".format(method, path))
 
     def find(self, path):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         """Return the JSON at a path, or None if it does not exist."""
         try:
             return self.request("GET", path)
@@ -103,7 +103,7 @@ class Api(object):
             return None
 
     def read_back(self, find_differences):
-        # type: (Callable[[], List[str]]) -> List[str]
+        # type: (t.Callable[[], list[str]]) -> list[str]
         """Return what still differs after a write, according to find_differences."""
         differences = find_differences()
         # A read can reach a replica before the write does.
@@ -120,7 +120,7 @@ class Api(object):
         return int(self._send("GET", self.url + path, anonymous=True).code)
 
     def stream(self, path):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         """Return the uncompressed body as a file object."""
         response = self._send("GET", self.url + path, headers={"Accept-Encoding": "identity"}, stream=True)
         if response.code != 200:
@@ -129,7 +129,7 @@ class Api(object):
         return response.text
 
     def chunks(self, path):
-        # type: (str) -> Iterator[bytes]
+        # type: (str) -> t.Iterator[bytes]
         """Yield the body in pieces."""
         body = self.stream(path)
         with session.request_errors(self.url, SERVER):
@@ -139,11 +139,11 @@ class Api(object):
                 chunk = body.read(CHUNK)
 
     def rows(self, path, header=None):
-        # type: (str, Optional[Dict[str, Any]]) -> Iterator[Dict[str, Any]]
+        # type: (str, t.Optional[dict[str, t.Any]]) -> t.Iterator[dict[str, t.Any]]
         """Yield the rows of a view or _all_docs response in constant memory. Its other members end up in header."""
         # CouchDB puts each row on its own line. The frame is all other lines, among them the first.
-        frame = []  # type: List[bytes]
-        incomplete_line = []  # type: List[bytes]
+        frame = []  # type: list[bytes]
+        incomplete_line = []  # type: list[bytes]
         with self._parsing("GET {0}".format(path)):
             for chunk in self.chunks(path):
                 incomplete_line.append(chunk)
@@ -165,7 +165,7 @@ class Api(object):
             header.update(members)
 
     def _checked(self, path, row):
-        # type: (str, Dict[str, Any]) -> Dict[str, Any]
+        # type: (str, dict[str, t.Any]) -> dict[str, t.Any]
         """Return a row, or raise the error that the server reports in it after it has sent status 200."""
         if "error" in row:
             detail = json.dumps([row["error"], row.get("reason")])[:LONGEST_ERROR]
@@ -174,18 +174,18 @@ class Api(object):
         return row
 
     def _get(self, *segments):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         """Return the JSON at the path that these unescaped names form."""
         return self._fetch(self.url, url_path(*segments))
 
     def _fetch(self, base_url, path):
-        # type: (str, str) -> Any
+        # type: (str, str) -> t.Any
         """Return the JSON at a path of the clustered or the node-local port."""
         response = self._send("GET", base_url + path)
         return self._parse(response, "GET {0}".format(path), base_url)
 
     def _send(self, method, url, body=None, **options):
-        # type: (str, str, Any, Any) -> Response
+        # type: (str, str, t.Any, t.Any) -> Response
         """Return the response of any status. A GET is retried after a transient one."""
         kind = kind_of(method, url, body)
         retries_left = 0
@@ -213,7 +213,7 @@ class Api(object):
         return response
 
     def _parse(self, response, request, base_url=None):
-        # type: (Response, str, Optional[str]) -> Any
+        # type: (Response, str, t.Optional[str]) -> t.Any
         """Return the JSON of a successful response, or raise its error. request and base_url are for the message."""
         if not 200 <= response.code < 300:
             raise http_error(base_url or self.url, request, response)
@@ -221,7 +221,7 @@ class Api(object):
             return json.loads(response.text)
 
     def _parsing(self, request):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         """Return a context that turns the errors from a malformed response into FleetError."""
         remedy = "check that host and port are those of a node of CouchDB or Cloudant Local"
         return connection.parsing(self.url, request, "JSON of CouchDB", remedy)

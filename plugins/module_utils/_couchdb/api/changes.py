@@ -12,12 +12,12 @@ import collections
 import json
 import time
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._http import session
-from ..._typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401
 from .database_api import DatabaseApi  # noqa: F401
 
-Rows = List[Dict[str, Any]]
+Rows = t.List[t.Dict[str, t.Any]]
 
 PIECE = 1 << 20
 """Bytes parsed at once."""
@@ -34,7 +34,7 @@ Batch = collections.namedtuple("Batch", ["rows", "sequence", "is_last"])
 
 
 def follow(client, database, since, retries, pause=time.sleep):
-    # type: (DatabaseApi, str, Any, int, Callable[[float], Any]) -> Iterator[Tuple[Rows, Any]]
+    # type: (DatabaseApi, str, t.Any, int, t.Callable[[float], t.Any]) -> t.Iterator[tuple[Rows, t.Any]]
     """Yield batches of rows, each with the sequence to resume from. retries counts interruptions without progress.
 
     Rows can repeat after an interruption, or after a node left the cluster.
@@ -61,7 +61,7 @@ def follow(client, database, since, retries, pause=time.sleep):
 
 
 def read(stream, size):
-    # type: (Any, int) -> Iterator[Batch]
+    # type: (t.Any, int) -> t.Iterator[Batch]
     """Yield the rows of a response, read in pieces of size bytes. Raise ValueError if it is truncated."""
     unparsed = stream.read(size)
     if not unparsed.startswith(HEAD):
@@ -90,7 +90,7 @@ def _parse_rows(lines):
 
 
 def _last_sequence(rows):
-    # type: (Rows) -> Any
+    # type: (Rows) -> t.Any
     """Return the sequence of the last row that has one, or None. With seq_interval, most rows have none."""
     for row in reversed(rows):
         if row["seq"] is not None:

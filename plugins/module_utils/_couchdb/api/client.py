@@ -13,9 +13,9 @@ import re
 
 from ansible.module_utils.common.text.converters import to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._http import connection
-from ..._typing import Any, Callable, Dict, List, Optional, Sequence, Tuple  # noqa: F401
 from ..._version_rules.couchdb import (
     CHOICE_OF_ENGINE,
     LOCAL_ALIAS,
@@ -50,13 +50,13 @@ CHECKPOINTS = "_local/shard-sync"
 
 
 def member_targets(params):
-    # type: (Dict[str, Any]) -> List[Dict[str, Any]]
+    # type: (dict[str, t.Any]) -> list[dict[str, t.Any]]
     """Return the module's parameters for each entry of the option nodes, with its host, port and name."""
     return connection.targets(params, "nodes", further_keys=["name"])
 
 
 def connect(params):
-    # type: (Dict[str, Any]) -> Client
+    # type: (dict[str, t.Any]) -> Client
     """Return a client for a module's parameters. No request is sent yet."""
     # The node-local port speaks plain HTTP, whatever the clustered one does.
     port = params.get("node_local_port", NODE_LOCAL_ARGUMENTS["node_local_port"]["default"])
@@ -65,7 +65,7 @@ def connect(params):
 
 
 def connect_locally(params):
-    # type: (Dict[str, Any]) -> Client
+    # type: (dict[str, t.Any]) -> Client
     """Return a client for a module that runs on the node: standard library only, basic authentication only."""
     node_local_url = ""
     if "node_local_port" in params:
@@ -76,7 +76,7 @@ def connect_locally(params):
 
 
 def release(welcome):
-    # type: (Dict[str, Any]) -> Dict[str, Optional[str]]
+    # type: (dict[str, t.Any]) -> dict[str, t.Optional[str]]
     """Return the product, its version, its vendor and the version of its API from a welcome response."""
     vendor = welcome.get("vendor") or {}
     api = welcome.get("version")
@@ -93,7 +93,7 @@ class Client(DatabaseApi):
     """One node. Before 3.0, the shard methods can only read the replicas of the connected node."""
 
     def up(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the health check: status ok (code 200), or maintenance_mode, nolb or seeding (code 404)."""
         response = self._get_anonymously("_up")
         is_out_of_service = response.code == 404 and re.search(r'"status"', response.text)
@@ -112,14 +112,14 @@ class Client(DatabaseApi):
         return True
 
     def membership(self):
-        # type: () -> Dict[str, List[str]]
+        # type: () -> dict[str, list[str]]
         """Return all_nodes (connected, including this one) and cluster_nodes (configured members)."""
         with self._parsing("GET /_membership"):
             membership = self._get("_membership")
             return {key: sorted(membership[key]) for key in ("all_nodes", "cluster_nodes")}
 
     def node_name(self):
-        # type: () -> Optional[str]
+        # type: () -> t.Optional[str]
         """Return the node's Erlang name, or None if its version does not report it."""
         if not LOCAL_ALIAS.applies_to(self.api()):
             return None
@@ -132,12 +132,12 @@ class Client(DatabaseApi):
             return candidates[0] if len(candidates) == 1 else None
 
     def config(self, node, section, key):
-        # type: (str, str, str) -> Optional[str]
+        # type: (str, str, str) -> t.Optional[str]
         """Return a configuration value, or None if it is unset."""
         return self._config("GET", node, section, key)
 
     def set_config(self, node, section, key, value, persist=True):
-        # type: (str, str, str, Optional[str], bool) -> None
+        # type: (str, str, str, t.Optional[str], bool) -> None
         """Set a value, or remove it with None. persist also writes it to the node's last ini file."""
         method = "DELETE" if value is None else "PUT"
         if persist:
@@ -146,7 +146,7 @@ class Client(DatabaseApi):
             self._config(method, node, section, key, value, headers=IN_MEMORY)
 
     def _config(self, method, node, section, key, body=None, **options):
-        # type: (str, str, str, str, Optional[str], Any) -> Optional[str]
+        # type: (str, str, str, str, t.Optional[str], t.Any) -> t.Optional[str]
         """Send a request for one configuration value. Return the response, or None if the value is unset."""
         path = url_path("_node", node, "_config", section, key)
         response = self._send(method, self.url + path, body, **options)
@@ -155,19 +155,19 @@ class Client(DatabaseApi):
         return self._parse(response, "{0} {1}".format(method, path))
 
     def system(self, node):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Return the statistics of a node's Erlang VM, such as internal_replication_jobs."""
         return self._get("_node", node, "_system")
 
     def shards(self, database):
-        # type: (str) -> Dict[str, List[str]]
+        # type: (str) -> dict[str, list[str]]
         """Return the nodes assigned to each shard range of a database."""
         with self._parsing("the request for shards"):
             nodes_by_range = self._get(database, "_shards")["shards"]
             return {shard_range: sorted(nodes) for shard_range, nodes in nodes_by_range.items()}
 
     def bulk_shards(self, is_late=None):
-        # type: (Optional[Callable[[], bool]]) -> Dict[str, Dict[str, List[str]]]
+        # type: (t.Optional[t.Callable[[], bool]]) -> dict[str, dict[str, list[str]]]
         """Return the result of shards() for every database, or {} if the clustered port does not expose the shard map.
 
         Once is_late() is true, no further page is requested, and this raises FleetError.
@@ -177,7 +177,7 @@ class Client(DatabaseApi):
         url, database_path = self._replica("_local", "_dbs")
 
         def fetch(path):
-            # type: (str) -> Any
+            # type: (str) -> t.Any
             if is_late and is_late():
                 raise FleetError("reading the shard maps takes too long", reason="timeout")
             return self._fetch(url, path)
@@ -187,7 +187,7 @@ class Client(DatabaseApi):
             return {document["_id"]: _nodes_by_range(document) for document in documents}
 
     def shard_maps(self):
-        # type: () -> Dict[str, Dict[str, Tuple[str, List[str]]]]
+        # type: () -> dict[str, dict[str, tuple[str, list[str]]]]
         """Return the shard name and the assigned nodes, by database and range.
 
         Cloudant Local prefixes database names with default/.
@@ -200,7 +200,7 @@ class Client(DatabaseApi):
             return maps
 
     def _list_shard_maps(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return the documents in the node's own database of shard maps."""
         try:
             return self._node_documents("_dbs")
@@ -210,18 +210,18 @@ class Client(DatabaseApi):
             return self._node_documents("dbs")  # as Cloudant Local calls it
 
     def _node_documents(self, database):
-        # type: (str) -> List[Dict[str, Any]]
+        # type: (str) -> list[dict[str, t.Any]]
         url, database_path = self._replica("_local", database)
         return list(read_pages(lambda path: self._fetch(url, path), database_path, MAPS_PER_PAGE))
 
     def shard_info(self, node, shard):
-        # type: (str, str) -> Dict[str, Any]
+        # type: (str, str) -> dict[str, t.Any]
         """Return the info of a node's shard replica. Its update_seq is a number."""
         url, path = self._replica(node, shard)
         return self._fetch(url, path)
 
     def shard_checkpoints(self, node, shard):
-        # type: (str, str) -> List[Dict[str, Any]]
+        # type: (str, str) -> list[dict[str, t.Any]]
         """Return the internal replication checkpoints of a node's shard replica."""
         url, path = self._replica(node, shard)
         path += "/_local_docs?include_docs=true&startkey=%22{0}-%22&endkey=%22{0}.%22".format(CHECKPOINTS)
@@ -230,7 +230,7 @@ class Client(DatabaseApi):
             return [row["doc"] for row in rows if row["id"].startswith(CHECKPOINTS)]
 
     def shard_last_seq(self, node, shard):
-        # type: (str, str) -> Any
+        # type: (str, str) -> t.Any
         """Return the sequence of the last document change in a node's shard replica, or 0.
 
         update_seq can be greater: it also counts purges and changes to _security or limits, which the feed omits.
@@ -249,14 +249,14 @@ class Client(DatabaseApi):
         return True
 
     def node_versions(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the versions of the node's components, or {} if it lacks the endpoint or the request would harm it."""
         if VERSIONS_QUERY_CLOUSEAU.applies_to(self.api()) and "nonode@nohost" in self.membership()["all_nodes"]:
             return {}
         return dict(self.find(url_path("_node", "_local", "_versions")) or {})
 
     def javascript_engine(self):
-        # type: () -> Optional[str]
+        # type: () -> t.Optional[str]
         """Return the engine, such as "spidermonkey 91" or "quickjs", or None if it is unknown, as in 3.0 and 3.1."""
         if not CHOICE_OF_ENGINE.applies_to(self.api()):
             return "spidermonkey 1.8.5"
@@ -268,7 +268,7 @@ class Client(DatabaseApi):
         return engine.get("name")
 
     def node_local(self, method, node, segments, query="", body=None):
-        # type: (str, str, Sequence[str], str, Any) -> Any
+        # type: (str, str, t.Sequence[str], str, t.Any) -> t.Any
         """Return the JSON of a request to a node's unclustered API, which also works in maintenance mode."""
         url, path = self._replica(node, segments[0])
         if len(segments) > 1:
@@ -277,7 +277,7 @@ class Client(DatabaseApi):
         return self._parse(response, "{0} {1}".format(method, path), url)
 
     def unless_deleted(self, database, read):
-        # type: (str, Callable[[str], Any]) -> Any
+        # type: (str, t.Callable[[str], t.Any]) -> t.Any
         """Return read(database), or None if that fails and the database has left the shard map."""
         attempts_left = NOT_FOUND_ATTEMPTS
         while True:
@@ -322,7 +322,7 @@ class Client(DatabaseApi):
         return bool(response.code == 404 and re.search(r'"reason":\s*"deleted"', response.text))
 
     def _replica(self, node, shard):
-        # type: (str, str) -> Tuple[str, str]
+        # type: (str, str) -> tuple[str, str]
         """Return the base URL and path of a node's shard replica."""
         if NODE_PROXY.applies_to(self.api()):
             return self.url, url_path("_node", node, shard)
@@ -335,10 +335,10 @@ def _shard_map_path(database):
 
 
 def _nodes_by_range(shard_map):
-    # type: (Dict[str, Any]) -> Dict[str, List[str]]
+    # type: (dict[str, t.Any]) -> dict[str, list[str]]
     """Return the sorted nodes of each range in a shard map document."""
     # Like /DB/_shards, this follows by_node. In a map that was edited by hand, by_range can differ.
-    nodes_by_range = {}  # type: Dict[str, List[str]]
+    nodes_by_range = {}  # type: dict[str, list[str]]
     for node, ranges in sorted(shard_map.get("by_node", {}).items()):
         for shard_range in ranges:
             nodes_by_range.setdefault(shard_range, []).append(node)
@@ -346,7 +346,7 @@ def _nodes_by_range(shard_map):
 
 
 def _shards_by_range(shard_map):
-    # type: (Dict[str, Any]) -> Dict[str, Tuple[str, List[str]]]
+    # type: (dict[str, t.Any]) -> dict[str, tuple[str, list[str]]]
     """Return the shard name and the assigned nodes for each range in a shard map document."""
     # shard_suffix is a list of character codes.
     name = shard_map["_id"] + u"".join(chr(code) for code in shard_map["shard_suffix"])

@@ -11,8 +11,8 @@ __metaclass__ = type
 import collections
 import json
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import DBS_INFO
 from .api import Api, url_path, url_value
 from .transport import RETRY_PAUSE
@@ -46,7 +46,7 @@ class DatabaseApi(Api):
     """The part of the client that also works through a load balancer."""
 
     def all_dbs(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         names = self._get("_all_dbs")
         with self._parsing("GET /_all_dbs"):
             if not isinstance(names, list):
@@ -54,12 +54,12 @@ class DatabaseApi(Api):
         return names
 
     def database(self, database):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Return a database's info: document counts, sizes and sequences."""
         return self._get(database)
 
     def databases(self, names):
-        # type: (List[str]) -> Dict[str, Dict[str, Any]]
+        # type: (list[str]) -> dict[str, dict[str, t.Any]]
         """Return the info of several databases by name, without those that no longer exist."""
         bulk_infos = self.bulk_info(names)
         infos = {}
@@ -71,7 +71,7 @@ class DatabaseApi(Api):
         return infos
 
     def info_unless_deleted(self, database):
-        # type: (str) -> Optional[Dict[str, Any]]
+        # type: (str) -> t.Optional[dict[str, t.Any]]
         """Return a database's info, or None if the server no longer lists it."""
         for _attempt in range(NOT_FOUND_ATTEMPTS):
             info = self.find(url_path(database))
@@ -81,11 +81,11 @@ class DatabaseApi(Api):
         return self.database(database)
 
     def bulk_info(self, names):
-        # type: (List[str]) -> Dict[str, Dict[str, Any]]
+        # type: (list[str]) -> dict[str, dict[str, t.Any]]
         """Return by name the infos that _dbs_info has. The batch is halved until the server accepts it."""
         if not DBS_INFO.applies_to(self.api()):
             return {}
-        rows = []  # type: List[Dict[str, Any]]
+        rows = []  # type: list[dict[str, t.Any]]
         start = 0
         batch_size = DBS_INFO_BATCH
         while batch_size and start < len(names):
@@ -111,34 +111,34 @@ class DatabaseApi(Api):
             return "_admin" in self._get("_session")["userCtx"]["roles"]
 
     def security(self, database):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         return self._get(database, "_security")
 
     def set_security(self, database, security):
-        # type: (str, Dict[str, Any]) -> None
+        # type: (str, dict[str, t.Any]) -> None
         self.request("PUT", url_path(database, "_security"), security)
 
     def changes(self, database, since):
-        # type: (str, Any) -> Any
+        # type: (str, t.Any) -> t.Any
         """Return the changes feed after a sequence as a stream: each document once, with all leaf revisions."""
         query = "?style=all_docs&seq_interval={0}&since={1}".format(SEQ_INTERVAL, _encoded_sequence(since))
         return self.stream(url_path(database, "_changes") + query)
 
     def documents(self, database, names, option=None):
-        # type: (str, List[str], Optional[str]) -> Dict[str, Dict[str, Any]]
+        # type: (str, list[str], t.Optional[str]) -> dict[str, dict[str, t.Any]]
         """Return the live documents among names, by id. option is a flag to set, such as conflicts or attachments."""
         query = "?include_docs=true"
         if option:
             query += "&{0}=true".format(option)
         path = url_path(database, "_all_docs") + query
-        rows = []  # type: List[Dict[str, Any]]
+        rows = []  # type: list[dict[str, t.Any]]
         with self._parsing("the request for documents"):
             for start in range(0, len(names), IDS_PER_REQUEST):
                 rows += self.request("POST", path, {"keys": names[start : start + IDS_PER_REQUEST]})["rows"]
             return {row["id"]: row["doc"] for row in rows if row.get("doc")}
 
     def write(self, database, documents, new_edits=True):
-        # type: (str, List[Dict[str, Any]], bool) -> None
+        # type: (str, list[dict[str, t.Any]], bool) -> None
         """Write documents in one request, and fail if any is rejected. Without new_edits, they keep their revisions."""
         results = self.request("POST", url_path(database, "_bulk_docs"), {"docs": documents, "new_edits": new_edits})
         for result in results:
@@ -147,18 +147,18 @@ class DatabaseApi(Api):
                 raise FleetError("{0} rejected a document: {1}".format(self.address(database), detail), reason="server")
 
     def unknown(self, database, revisions):
-        # type: (str, Dict[str, List[str]]) -> List[str]
+        # type: (str, dict[str, list[str]]) -> list[str]
         """Return the ids for which the database lacks a given revision, both as a leaf and as an ancestor."""
         path = url_path(database, "_revs_diff")
         names = sorted(revisions)
-        lacking = []  # type: List[str]
+        lacking = []  # type: list[str]
         for start in range(0, len(names), IDS_PER_REQUEST):
             batch = {name: revisions[name] for name in names[start : start + IDS_PER_REQUEST]}
             lacking += self.request("POST", path, batch)  # the keys of the response
         return lacking
 
     def names(self, database):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return all ids of a small database, or none if it does not exist."""
         with self._parsing("the request for document ids"):
             listing = self.find(url_path(database, "_all_docs"))
@@ -169,7 +169,7 @@ class DatabaseApi(Api):
         return sorted(self.documents(database, listed))
 
     def designs(self, database):
-        # type: (str) -> Dict[str, Dict[str, Any]]
+        # type: (str) -> dict[str, dict[str, t.Any]]
         """Return the design documents by id."""
         query = "?include_docs=true&startkey=%22_design/%22&endkey=%22_design0%22"
         with self._parsing("the request for design documents"):
@@ -185,7 +185,7 @@ class DatabaseApi(Api):
             return IndexState(info.get("update_seq"), updates_pending.get("total"), info.get("waiting_clients"))
 
     def pending(self, database, since):
-        # type: (str, Any) -> Optional[int]
+        # type: (str, t.Any) -> t.Optional[int]
         """Return how many documents changed after a sequence; None if some did and CouchDB 1 cannot count them."""
         with self._parsing("the request for pending changes"):
             query = "?limit=0&since={0}".format(_encoded_sequence(since))
@@ -199,20 +199,20 @@ class DatabaseApi(Api):
             return 0
 
     def document(self, database, name):
-        # type: (str, str) -> Optional[Dict[str, Any]]
+        # type: (str, str) -> t.Optional[dict[str, t.Any]]
         """Return a document, or None if it does not exist."""
         return self.find(document_path(database, name))
 
     def save(self, database, document):
-        # type: (str, Dict[str, Any]) -> None
+        # type: (str, dict[str, t.Any]) -> None
         self.request("PUT", url_path(database, document["_id"]), document)
 
     def remove(self, database, document):
-        # type: (str, Dict[str, Any]) -> None
+        # type: (str, dict[str, t.Any]) -> None
         self.request("DELETE", "{0}?rev={1}".format(url_path(database, document["_id"]), document["_rev"]))
 
     def replications(self, database="_replicator"):
-        # type: (str) -> Dict[str, Dict[str, Any]]
+        # type: (str) -> dict[str, dict[str, t.Any]]
         """Return the scheduler's status of each document in a replicator database, by id. Requires SCHEDULER."""
         path = url_path("_scheduler", "docs", database) + "?limit={0}".format(NO_LIMIT)
         with self._parsing("the request for replications"):
@@ -222,13 +222,13 @@ class DatabaseApi(Api):
             return {entry["doc_id"]: entry for entry in response["docs"]}
 
     def scheduled_jobs(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return the scheduler's jobs, also those without a document. Requires SCHEDULER."""
         with self._parsing("the request for replication jobs"):
             return self.request("GET", "/_scheduler/jobs?limit={0}".format(NO_LIMIT))["jobs"]
 
     def replication(self, name):
-        # type: (str) -> Optional[Dict[str, Any]]
+        # type: (str) -> t.Optional[dict[str, t.Any]]
         """Return the scheduler's status of one replication document, or None while it has none."""
         try:
             return self.find(url_path("_scheduler", "docs", "_replicator", name))
@@ -240,7 +240,7 @@ class DatabaseApi(Api):
 
 
 def _encoded_sequence(sequence):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Encode a sequence for a URL."""
     if isinstance(sequence, (str, type(u""))):
         return url_value(sequence)

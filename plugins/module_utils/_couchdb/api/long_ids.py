@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Dict, List  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..._version_rules.couchdb import BULK_GET
 from .api import url_path
 from .changes import follow
@@ -32,7 +32,7 @@ def copy(source, target, databases):
     """Copy the documents with long ids of which the target lacks a leaf revision, and return their number."""
     if not BULK_GET.applies_to(source.api()):
         return 0
-    leaves = {}  # type: Dict[str, List[str]]
+    leaves = {}  # type: dict[str, list[str]]
     for rows, _sequence in follow(source, databases.source, since=0, retries=RETRIES):
         for row in rows:
             if is_long(row["id"]):
@@ -45,7 +45,7 @@ def copy(source, target, databases):
 
 
 def _read_revisions(client, database, name, revisions):
-    # type: (DatabaseApi, str, str, List[str]) -> List[Dict[str, Any]]
+    # type: (DatabaseApi, str, str, list[str]) -> list[dict[str, t.Any]]
     """Return revisions of a document with their history and attachments, without those that the server cannot find."""
     path = url_path(database, "_bulk_get") + "?revs=true&attachments=true"
     response = client.request("POST", path, {"docs": [{"id": name, "rev": revision} for revision in revisions]})

@@ -13,7 +13,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ..._typing import Iterable, List  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 USERS = "_users"
 REPLICATOR = "_replicator"
@@ -46,7 +46,7 @@ def document_name(url, source, target):
 
 
 def matching(names, patterns):
-    # type: (Iterable[str], Iterable[str]) -> List[str]
+    # type: (t.Iterable[str], t.Iterable[str]) -> list[str]
     """Return the names that equal or match one of the shell patterns, in their order."""
     # Only patterns with wildcards are tried one by one, because a batch can list thousands of plain names.
     literal = set(patterns)

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import json
 
-from ..._typing import Any, Callable, Dict, Iterator  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from .api import (
     Api,  # noqa: F401
     url_path,
@@ -19,13 +19,13 @@ from .api import (
 
 
 def documents(client, database, page=2000):
-    # type: (Api, str, int) -> Iterator[Dict[str, Any]]
+    # type: (Api, str, int) -> t.Iterator[dict[str, t.Any]]
     """Yield the live documents of a database. page is their number per request."""
     return read_pages(lambda path: client.request("GET", path), url_path(database), page)
 
 
 def read_pages(fetch, database_path, page):
-    # type: (Callable[[str], Any], str, int) -> Iterator[Dict[str, Any]]
+    # type: (t.Callable[[str], t.Any], str, int) -> t.Iterator[dict[str, t.Any]]
     """Yield the live documents of the database at a path. fetch returns the JSON at a path."""
     # The additional row is where the next page starts.
     first_page = "{0}/_all_docs?include_docs=true&limit={1}".format(database_path, page + 1)

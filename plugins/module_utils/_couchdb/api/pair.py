@@ -12,19 +12,19 @@ import collections
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._host.threads import thread_pool
 from ..._text import plural
-from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from .client import ARGUMENTS, Client
 
-Connect = Callable[[Dict[str, Any]], Client]
+Connect = t.Callable[[t.Dict[str, t.Any]], Client]
 """Returns a client for the options of a server."""
-Clock = Callable[[], float]
-Sleep = Callable[[float], Any]
-Report = Callable[[Dict[str, Any]], Any]
+Clock = t.Callable[[], float]
+Sleep = t.Callable[[float], t.Any]
+Report = t.Callable[[t.Dict[str, t.Any]], t.Any]
 """Receives the progress every few seconds."""
-Process = Callable[[Dict[str, Any], Report], Dict[str, Any]]
+Process = t.Callable[[t.Dict[str, t.Any], Report], t.Dict[str, t.Any]]
 """Returns the result for one database, given the module's parameters with its name as "database"."""
 
 OPTIONS = dict(ARGUMENTS, host={"type": "str", "required": True, "aliases": ARGUMENTS["host"]["aliases"]})
@@ -41,7 +41,7 @@ DatabaseNames = collections.namedtuple("DatabaseNames", ["source", "target"])
 
 
 def spec(parallel, **module_options):
-    # type: (int, Any) -> Dict[str, Any]
+    # type: (int, t.Any) -> dict[str, t.Any]
     """Return AnsibleModule's arguments. parallel is the default number of concurrent databases."""
     arguments = {
         "source": {"type": "dict", "required": True, "options": OPTIONS},
@@ -59,18 +59,18 @@ def spec(parallel, **module_options):
 
 
 def databases(params):
-    # type: (Dict[str, Any]) -> DatabaseNames
+    # type: (dict[str, t.Any]) -> DatabaseNames
     """Return the database's names in source and target."""
     return DatabaseNames(params["database"], params["target_database"] or params["database"])
 
 
 def silent(_progress):
-    # type: (Dict[str, Any]) -> None
+    # type: (dict[str, t.Any]) -> None
     """Discard the progress."""
 
 
 def for_each(params, process, report=silent):
-    # type: (Dict[str, Any], Process, Report) -> Dict[str, Any]
+    # type: (dict[str, t.Any], Process, Report) -> dict[str, t.Any]
     """Return the result of process for params["database"], or its results by name for params["databases"].
 
     A few failures do not stop the other databases. They are raised together at the end.
@@ -78,9 +78,9 @@ def for_each(params, process, report=silent):
     if params["databases"] is None:
         return process(params, report)
     names = sorted(set(params["databases"]))
-    results = {}  # type: Dict[str, Dict[str, Any]]
-    failed = []  # type: List[str]
-    running = {}  # type: Dict[str, Dict[str, Any]]
+    results = {}  # type: dict[str, dict[str, t.Any]]
+    failed = []  # type: list[str]
+    running = {}  # type: dict[str, dict[str, t.Any]]
 
     def process_database(name):
         # type: (str) -> None
@@ -98,7 +98,7 @@ def for_each(params, process, report=silent):
     if failed:
         raise _failure(sorted(failed), results, names)
     # Ansible displays only top-level warnings.
-    warnings = []  # type: List[str]
+    warnings = []  # type: list[str]
     for name in names:
         warnings += results[name].pop("warnings", [])
     changed = any(result.get("changed") for result in results.values())
@@ -106,7 +106,7 @@ def for_each(params, process, report=silent):
 
 
 def _run_parallel(names, parallel, work, report):
-    # type: (List[str], int, Callable[[str], None], Callable[[], Any]) -> None
+    # type: (list[str], int, t.Callable[[str], None], t.Callable[[], t.Any]) -> None
     """Run work for each name in threads, and call report until all have finished. An exception from report aborts."""
     pool = thread_pool(max(1, min(parallel, len(names))))
     try:
@@ -121,7 +121,7 @@ def _run_parallel(names, parallel, work, report):
 
 
 def _progress(names, results, running):
-    # type: (List[str], Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (list[str], dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
     """Return the number of completed databases, and the progress of the first running one that has reported any."""
     overall = {"databases_done": len(results), "databases_total": len(names), "database": "", "progress": {}}
     # Other threads change the dictionary meanwhile.
@@ -133,7 +133,7 @@ def _progress(names, results, running):
 
 
 def _failure(failed, results, names):
-    # type: (List[str], Dict[str, Any], List[str]) -> FleetError
+    # type: (list[str], dict[str, t.Any], list[str]) -> FleetError
     """Return one error for the failed databases. It has the reason of the first, and all results."""
     summary = "{0} of {1} failed".format(len(failed), plural(len(names), "database"))
     not_started = len(names) - len(results)

@@ -21,7 +21,7 @@ __metaclass__ = type
 import collections
 import re
 
-from ..._typing import Any, List  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 FINISHES = "The server finishes the request."
 STOPS = "The server reads only as far ahead as we receive, and stops at its next write (rexi.erl, stream2)."
@@ -50,7 +50,7 @@ Kind = collections.namedtuple("Kind", ["name", "bound", "after_hang_up", "patter
 
 
 def _kind(name, bound, after_hang_up, requests):
-    # type: (str, str, str, List[str]) -> Kind
+    # type: (str, str, str, list[str]) -> Kind
     pattern = "({0})$".format("|".join(requests).format(**_PARTS))
     return Kind(name, bound, after_hang_up, re.compile(pattern))
 
@@ -132,7 +132,7 @@ class UnboundedRequest(Exception):
 
 
 def kind_of(method, url, body=None):
-    # type: (str, str, Any) -> Kind
+    # type: (str, str, t.Any) -> Kind
     """Return the kind of a request. Raise UnboundedRequest if it has none, or exceeds its bound."""
     request = method + " " + re.sub(r"^\w+://[^/]*", "", url)
     kind = next((kind for kind in KINDS if kind.pattern.match(request)), None)
@@ -149,7 +149,7 @@ def kind_of(method, url, body=None):
 
 
 def _batch_size(request, body):
-    # type: (str, Any) -> float
+    # type: (str, t.Any) -> float
     """Return the number of documents or databases that a batch concerns."""
     endpoint = request.partition("?")[0].rpartition("/")[2]
     if endpoint in ("_revs_diff", "_purge"):

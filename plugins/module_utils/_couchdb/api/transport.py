@@ -15,11 +15,11 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._http import connection
 from ..._http import session as http_session
 from ..._http.client import StdlibSession
-from ..._typing import Any, Callable, Dict, Optional  # noqa: F401
 from .request_kinds import BUILDS, STOPS, kind_of
 
 Response = collections.namedtuple("Response", ["code", "text"])
@@ -56,7 +56,7 @@ class Transport(object):
     """Sends requests, with credentials or without. With stdlib, it does not need the package requests."""
 
     def __init__(self, params, pause=time.sleep, stdlib=False):
-        # type: (Dict[str, Any], Callable[[float], Any], bool) -> None
+        # type: (dict[str, t.Any], t.Callable[[float], t.Any], bool) -> None
         self._uses_stdlib = stdlib
         self._params = params
         self._pause = pause
@@ -75,7 +75,7 @@ class Transport(object):
         return bool(self._params["username"])
 
     def request(self, method, url, body=None, anonymous=False, headers=None, stream=False):
-        # type: (str, str, Any, bool, Optional[Dict[str, str]], bool) -> Response
+        # type: (str, str, t.Any, bool, t.Optional[dict[str, str]], bool) -> Response
         """Send body as JSON and return the response of any status. With stream, a successful body is a file object."""
         try:
             return self._request(method, url, body, anonymous, headers, stream)
@@ -87,7 +87,7 @@ class Transport(object):
             raise FleetError(problem, remedy=SLOW_FUNCTION_REMEDY, reason="unreachable", is_slow_function=True)
 
     def _request(self, method, url, body, anonymous, headers, stream):
-        # type: (str, str, Any, bool, Optional[Dict[str, str]], bool) -> Response
+        # type: (str, str, t.Any, bool, t.Optional[dict[str, str]], bool) -> Response
         with http_session.request_errors(_base_of(url), SERVER):
             if anonymous:
                 return self._send(self._anonymous_session, method, url, body, headers, stream)
@@ -115,7 +115,7 @@ class Transport(object):
         self._is_logged_in = True
 
     def _send(self, session, method, url, body, headers=None, stream=False):
-        # type: (Any, str, str, Any, Optional[Dict[str, str]], bool) -> Response
+        # type: (t.Any, str, str, t.Any, t.Optional[dict[str, str]], bool) -> Response
         """Send a request. A GET is retried after a network error that may pass."""
         retries_left = self._params["retries"] if method == "GET" else 0
         while True:
@@ -128,7 +128,7 @@ class Transport(object):
                 self._pause(RETRY_PAUSE)
 
     def _send_once(self, session, method, url, body, headers, stream):
-        # type: (Any, str, str, Any, Optional[Dict[str, str]], bool) -> Response
+        # type: (t.Any, str, str, t.Any, t.Optional[dict[str, str]], bool) -> Response
         options = [MARK]
         if kind_of(method, url, body).after_hang_up in (STOPS, BUILDS):
             options = [UNBUFFERED, MARK]
@@ -148,9 +148,9 @@ class Transport(object):
         return Response(response.status_code, to_text(response.content, errors="surrogate_or_replace"))
 
     def _new_session(self):
-        # type: () -> Any
+        # type: () -> t.Any
         if self._uses_stdlib:
-            session = StdlibSession(self._params, SERVER)  # type: Any
+            session = StdlibSession(self._params, SERVER)  # type: t.Any
         else:
             session = http_session.new_session()
         session.verify = http_session.verification(self._params)

@@ -10,8 +10,8 @@ __metaclass__ = type
 
 import collections
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Dict, List, Tuple  # noqa: F401
 from ..._version_rules.couchdb import NEW_HASHES
 from .api import url_path
 from .database_api import DatabaseApi  # noqa: F401
@@ -28,7 +28,7 @@ HashFormat = collections.namedtuple("HashFormat", ["scheme", "prf", "iterations"
 
 
 def _hash_format(user):
-    # type: (Dict[str, Any]) -> HashFormat
+    # type: (dict[str, t.Any]) -> HashFormat
     """Return the format of a user's hash, with CouchDB's defaults for what the document does not state."""
     return HashFormat(
         scheme=user.get("password_scheme", "simple"),
@@ -38,7 +38,7 @@ def _hash_format(user):
 
 
 def is_rehashed(before, after):
-    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> bool
     """Return whether a login upgraded a user's hash, and nothing else changed."""
     # An upgrade keeps the salt, whereas a new password gets a new one.
     if _without_hash(before) != _without_hash(after):
@@ -51,14 +51,14 @@ def is_rehashed(before, after):
 
 
 def _without_hash(user):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     return {key: value for key, value in user.items() if key not in CHANGED_BY_REHASH}
 
 
 def hash_formats(client, database):
-    # type: (DatabaseApi, str) -> List[Dict[str, Any]]
+    # type: (DatabaseApi, str) -> list[dict[str, t.Any]]
     """Return each password hash format in use, with the number of its users and the first names."""
-    entries = {}  # type: Dict[str, Dict[str, Any]]
+    entries = {}  # type: dict[str, dict[str, t.Any]]
     for row in client.rows(url_path(database, "_all_docs") + "?include_docs=true"):
         user = row.get("doc") or {}
         if "derived_key" not in user and "password_sha" not in user:
@@ -75,7 +75,7 @@ def hash_formats(client, database):
 
 
 def rejection(entry, version, settings):
-    # type: (Dict[str, Any], Tuple[int, ...], Dict[str, str]) -> str
+    # type: (dict[str, t.Any], tuple[int, ...], dict[str, str]) -> str
     """Return why a server cannot check the passwords of an entry of hash_formats(), or "".
 
     The rules are those of CouchDB's couch_httpd_auth:authenticate.
@@ -119,7 +119,7 @@ def resolve_auth_conflict(source, target, source_database, database):
     target.write(database, [{"_id": AUTH_DESIGN, "_rev": revision, "_deleted": True} for revision in other_revisions])
 
     def differing_members():
-        # type: () -> List[str]
+        # type: () -> list[str]
         stored = _auth_design_with_conflicts(target, database)
         return [key for key in set(stored) | set(merged) if key != "_rev" and stored.get(key) != merged.get(key)]
 
@@ -130,13 +130,13 @@ def resolve_auth_conflict(source, target, source_database, database):
 
 
 def _auth_design_with_conflicts(client, database):
-    # type: (DatabaseApi, str) -> Dict[str, Any]
+    # type: (DatabaseApi, str) -> dict[str, t.Any]
     """Return the winning revision of _design/_auth, with _conflicts if there are any. Return {} if it is missing."""
     return client.documents(database, [AUTH_DESIGN], "conflicts").get(AUTH_DESIGN) or {}
 
 
 def _targets_own_revision(revisions, source, source_database):
-    # type: (List[str], DatabaseApi, str) -> str
+    # type: (list[str], DatabaseApi, str) -> str
     """Return the first revision of _design/_auth that the source does not know. If it knows all, return the first."""
     for revision in revisions:
         if source.unknown(source_database, {AUTH_DESIGN: [revision]}):

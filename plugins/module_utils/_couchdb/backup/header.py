@@ -18,7 +18,7 @@ import io
 import os
 import struct
 
-from ..._typing import Any, Callable, Optional  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 BLOCK_BYTES = 4096
 HEADER_MARK = b"\1"
@@ -43,9 +43,9 @@ Header = collections.namedtuple("Header", ["uuid", "updates", "documents"])
 
 
 def read(path):
-    # type: (str) -> Optional[Header]
+    # type: (str) -> t.Optional[Header]
     """Return the header of a database file, or None if it has none."""
-    found = _last_header(path, _header)  # type: Optional[Header]
+    found = _last_header(path, _header)  # type: t.Optional[Header]
     return found
 
 
@@ -56,7 +56,7 @@ def indexed_sequence(path):
 
 
 def _last_header(path, parse):
-    # type: (str, Callable[[Any], Any]) -> Any
+    # type: (str, t.Callable[[t.Any], t.Any]) -> t.Any
     size = os.path.getsize(path)
     with io.open(path, "rb") as stream:
         for block in range(size // BLOCK_BYTES, -1, -1):
@@ -75,7 +75,7 @@ def _last_header(path, parse):
 
 
 def _header(stream):
-    # type: (Any) -> Header
+    # type: (t.Any) -> Header
     length = _enter_tuple(stream)
     fields = [_term(stream) for _position in range(min(length, UUID + 1))]
     if fields[0] != b"db_header":
@@ -89,7 +89,7 @@ def _header(stream):
 
 
 def _indexed_sequence(stream):
-    # type: (Any) -> int
+    # type: (t.Any) -> int
     _enter_tuple(stream)
     _term(stream)  # the signature
     _enter_tuple(stream)
@@ -99,7 +99,7 @@ def _indexed_sequence(stream):
 
 
 def _enter_tuple(stream):
-    # type: (Any) -> int
+    # type: (t.Any) -> int
     """Return the length of the tuple that follows."""
     if _number(stream, ">B") != SMALL_TUPLE:
         raise ValueError("no tuple")
@@ -107,12 +107,12 @@ def _enter_tuple(stream):
 
 
 def _number(stream, layout):
-    # type: (Any, str) -> int
+    # type: (t.Any, str) -> int
     return int(struct.unpack(layout, stream.read(struct.calcsize(layout)))[0])
 
 
 def _bytes(stream, length):
-    # type: (Any, int) -> bytes
+    # type: (t.Any, int) -> bytes
     content = bytes(stream.read(length))
     if len(content) < length:
         raise ValueError("truncated")
@@ -120,7 +120,7 @@ def _bytes(stream, length):
 
 
 def _term(stream):
-    # type: (Any) -> Any
+    # type: (t.Any) -> t.Any
     """Return the next term: a number, the bytes of an atom or a binary, or a list for a tuple."""
     tag = _number(stream, ">B")
     if tag == SMALL_INTEGER:

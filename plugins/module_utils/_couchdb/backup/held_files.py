@@ -20,10 +20,10 @@ import os
 import resource
 import stat
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import job, links, procfs
 from ..._host.paths import status, unreadable
-from ..._typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401
 
 SPARE_DESCRIPTORS = 100
 
@@ -35,17 +35,17 @@ class HeldFiles(object):
     """files: by path. on_file: a sign of progress. Call close() at the end."""
 
     def __init__(self, batch_size=None, on_file=lambda: None):
-        # type: (Optional[int], Callable[[], None]) -> None
+        # type: (t.Optional[int], t.Callable[[], None]) -> None
         self.on_file = on_file
-        self.files = {}  # type: Dict[str, HeldFile]
+        self.files = {}  # type: dict[str, HeldFile]
         self._former_limits = resource.getrlimit(resource.RLIMIT_NOFILE)
         _soft, hard = self._former_limits
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
         self._batch_size = batch_size or hard - SPARE_DESCRIPTORS
         self._most_files = _free_file_handles() / 2  # the server needs its share
-        self._descriptors = set()  # type: Set[int]
-        self._children = []  # type: List[int]
-        self._reader = None  # type: Any
+        self._descriptors = set()  # type: set[int]
+        self._children = []  # type: list[int]
+        self._reader = None  # type: t.Any
         self._is_closed = False
         self._pipe_out, self._pipe_in = os.pipe()
 
@@ -75,7 +75,7 @@ class HeldFiles(object):
         return True
 
     def open(self, path):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         """Return a reader of a held file. Only one may be open at a time."""
         held = self.files[path]
         holders = self._children + [os.getpid()]

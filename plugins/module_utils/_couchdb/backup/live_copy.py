@@ -25,9 +25,9 @@ import re
 import stat
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._backup.disk_watch import giving_way
 from ..._host.paths import free_space, list_dir, os_path, status
-from ..._typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401
 from .held_files import HeldFiles
 
 COMMIT_SECONDS = 2
@@ -44,7 +44,7 @@ SHARD_DIRECTORIES = ("shards", ".shards")
 
 
 def copy_data(data, writer, _state_dir, sleep=time.sleep):
-    # type: (Dict[str, str], Any, str, Callable[[float], Any]) -> None
+    # type: (dict[str, str], t.Any, str, t.Callable[[float], t.Any]) -> None
     """Add the directories in data to a backup. The part "database" is database_dir."""
     sleep(COMMIT_SECONDS)
     tops = sorted(os_path(path) for path in data.values())
@@ -59,7 +59,7 @@ def copy_data(data, writer, _state_dir, sleep=time.sleep):
 
 
 def _walk(directory, on_file, parents=()):
-    # type: (str, Callable[[], None], Tuple[str, ...]) -> Iterator[Tuple[str, List[str]]]
+    # type: (str, t.Callable[[], None], tuple[str, ...]) -> t.Iterator[tuple[str, list[str]]]
     """Yield each directory with the names of its files, including those that have just gone. Links are followed."""
     real_path = os.path.realpath(directory)
     if real_path in parents:
@@ -96,14 +96,14 @@ def _hold_indexes(held, top):
 
 
 def _hold_all(held, directory, names):
-    # type: (HeldFiles, str, List[str]) -> None
+    # type: (HeldFiles, str, list[str]) -> None
     for name in names:
         path = os.path.join(directory, name)
         held.hold(path, path)
 
 
 def _commits(names):
-    # type: (List[str]) -> List[str]
+    # type: (list[str]) -> list[str]
     return [name for name in names if name.startswith(LUCENE_COMMIT)]
 
 
@@ -146,7 +146,7 @@ def _hold_shards(held, top):
 
 
 def _hold_directory(held, directory, names):
-    # type: (HeldFiles, str, List[str]) -> List[str]
+    # type: (HeldFiles, str, list[str]) -> list[str]
     """Hold the databases among some names, and return their paths."""
     # A listing can miss a database that is being replaced, but then has another file of the compaction.
     matches = [DATABASE.match(name) for name in names]
@@ -163,7 +163,7 @@ def _hold_database(held, path):
 
 
 def _write(held, top, writer):
-    # type: (HeldFiles, str, Any) -> None
+    # type: (HeldFiles, str, t.Any) -> None
     """Copy and release the held files below top."""
     writer.add_directory(top)
     for directory, _names in _walk(top, held.on_file):
@@ -181,7 +181,7 @@ def _write(held, top, writer):
 
 
 def _add_directory(writer, directory, top):
-    # type: (Any, str, str) -> None
+    # type: (t.Any, str, str) -> None
     """Add a directory below top, and its parents. One that has been deleted gets the owner and mode of top."""
     if directory != top and not writer.add_directory(directory):
         _add_directory(writer, os.path.dirname(directory), top)

@@ -11,12 +11,12 @@ __metaclass__ = type
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._backup.named_files import Setting
 from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
 from ..._runtime.layout import is_below
-from ..._typing import Any, Dict, List, Tuple  # noqa: F401
 from ..api.api import api_version
 from ..config import erlang, ini, live_file
 
@@ -50,7 +50,7 @@ class Installation(object):
         return self._layout.host_path(os.path.normpath(os.path.join(self.root, path)))
 
     def locations(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the options data, configuration and supporting of node_backup, and some settings."""
         data = self._data()
         taken = list(data.values())
@@ -75,7 +75,7 @@ class Installation(object):
         }
 
     def _data(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         database_dir = self._on_host(self.settings.get(("couchdb", "database_dir")) or ".")
         index_dir = self._on_host(self.settings.get(("couchdb", "view_index_dir")) or ".")
         self._require_in_use(database_dir)
@@ -102,7 +102,7 @@ class Installation(object):
         )
 
     def _configuration(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the configuration's files and directories, each after those that may contain it."""
         etc = self._layout.server_path(self._etc)
         paths = [etc]
@@ -117,7 +117,7 @@ class Installation(object):
         return [path for path in host_paths if os.path.exists(path)]
 
     def named(self):
-        # type: () -> List[Setting]
+        # type: () -> list[Setting]
         """Return the settings and Erlang's arguments, with the paths within them and within the files that they include."""
         values = [("[{0}] {1}".format(*place), value) for place, value in sorted(self.settings.items()) if value]
         values += zip(self.arguments, self.arguments[1:])
@@ -133,7 +133,7 @@ class Installation(object):
         return [Setting(name, value.strip('"'), self.root) for name, value in values if not self._is_packaged(value)]
 
     def _included_arguments(self):
-        # type: () -> List[Tuple[str, str]]
+        # type: () -> list[tuple[str, str]]
         """Return each -args_file in vm.args and below. The process shows only their content."""
         paths = [self._args_file()]
         for path in paths:  # the list grows
@@ -154,7 +154,7 @@ class Installation(object):
 
 
 def named_settings(options):
-    # type: (Dict[str, Any]) -> List[Setting]
+    # type: (dict[str, t.Any]) -> list[Setting]
     """Return the settings for the options of node_backup."""
     return Installation(options["server"]["etc_dir"], options["version"]).named()
 
@@ -174,6 +174,6 @@ def _server_pid(etc):
 
 
 def _is_inside(path, directories):
-    # type: (str, List[str]) -> bool
+    # type: (str, list[str]) -> bool
     real_path = os.path.realpath(path)
     return any(is_below(real_path, os.path.realpath(directory)) for directory in directories)

@@ -20,9 +20,9 @@ __metaclass__ = type
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._backup import damage
 from ..._errors import name_list
-from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from . import header
 
 SHOWN = 3
@@ -39,7 +39,7 @@ def is_newer(path, began):
 
 
 def find(stored, earlier):
-    # type: (damage.Stored, Optional[damage.Stored]) -> List[Any]
+    # type: (damage.Stored, t.Optional[damage.Stored]) -> list[t.Any]
     """Return the findings for a backup. earlier: one to compare it with."""
     directory = stored.manifest["data"]["database"]
     paths = damage.files_below(stored, directory)
@@ -50,7 +50,7 @@ def find(stored, earlier):
         return [damage.loss(message.format(os.path.join(directory, SHARD_MAP)), remedy + damage.RESTORE)]
 
     shards = [path for path in paths if SHARD.match(path) and not is_newer(path, stored.manifest["began"])]
-    to_read = []  # type: List[str]
+    to_read = []  # type: list[str]
     if stored.is_new:  # a restore cannot wait for the header of every shard
         to_read += shards
     if SHARD_MAP in paths:
@@ -68,7 +68,7 @@ def find(stored, earlier):
 
 
 def _header_in(stored, path):
-    # type: (damage.Stored, str) -> Optional[header.Header]
+    # type: (damage.Stored, str) -> t.Optional[header.Header]
     """Return the header of a file below database_dir, or None if the backup has none."""
     if stored.meter:
         stored.meter.add()
@@ -77,7 +77,7 @@ def _header_in(stored, path):
 
 
 def _unmapped(shards, shard_map, directory):
-    # type: (List[str], Optional[header.Header], str) -> List[Any]
+    # type: (list[str], t.Optional[header.Header], str) -> list[t.Any]
     """Report a shard map that cannot know all databases. One that a deletion has left behind had its update too."""
     matches = [SHARD.match(path) for path in shards]
     databases = {match.group("database", "created") for match in matches if match}
@@ -90,7 +90,7 @@ def _unmapped(shards, shard_map, directory):
 
 
 def _created_again(headers, stored, earlier):
-    # type: (Dict[str, Any], damage.Stored, damage.Stored) -> List[Any]
+    # type: (dict[str, t.Any], damage.Stored, damage.Stored) -> list[t.Any]
     has_peers = len(stored.manifest["server"].get("members", ())) > 1
     lost = []
     for path, now in sorted(headers.items()):

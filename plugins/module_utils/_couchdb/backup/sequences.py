@@ -15,14 +15,13 @@ import os
 
 from ..._errors import FleetError
 from ..._host.paths import os_path, path_text
-from ..._typing import Dict  # noqa: F401
 from . import header
 
 SUFFIX = ".couch"
 
 
 def sequences(database_dir):
-    # type: (str) -> Dict[str, int]
+    # type: (str) -> dict[str, int]
     """Return the sequences by shard name, such as shards/00000000-ffffffff/orders.1700000000."""
     root = os_path(database_dir)
     if not os.path.isdir(root):

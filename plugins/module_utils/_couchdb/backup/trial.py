@@ -17,6 +17,7 @@ import os
 import re
 import signal
 
+from ... import _annotations as t  # noqa: F401
 from ..._backup import damage, location, manifest
 from ..._backup.extract import extract
 from ..._backup.job import is_full
@@ -29,7 +30,6 @@ from ..._host.paths import free_space, os_path, path_text
 from ..._host.progress import Deadline
 from ..._host.store import make_dir
 from ..._text import all_of, byte_size
-from ..._typing import Any, Dict, List  # noqa: F401
 from . import losses, trial_server
 from .live_copy import DISK_RESERVE
 from .locations import Installation
@@ -54,7 +54,7 @@ class _DoesNotStart(Exception):
 
 
 def prove(backup, written, state_dir, meter):
-    # type: (str, Manifest, str, Any) -> Dict[str, Any]
+    # type: (str, Manifest, str, t.Any) -> dict[str, t.Any]
     """Return the proof for a backup and its manifest. It has a finding in "damage" if the backup does not serve."""
     directory = os.path.join(state_dir, DIRECTORY)
     remove_entry(directory)
@@ -70,7 +70,7 @@ def prove(backup, written, state_dir, meter):
 
 
 def judge(shards, written):
-    # type: (Dict[str, List[str]], Manifest) -> Dict[str, Any]
+    # type: (dict[str, list[str]], Manifest) -> dict[str, t.Any]
     """Return the proof. shards: their names, by outcome."""
     server = "CouchDB " + written["version"]
     if shards["unreadable"]:
@@ -87,16 +87,16 @@ def judge(shards, written):
 
 
 def _failed(problem, remedy):
-    # type: (str, str) -> Dict[str, Any]
+    # type: (str, str) -> dict[str, t.Any]
     return {"method": "read", "detail": "its trial failed", "damage": [damage.loss(problem, remedy)]}
 
 
 class _Trial(object):
     def __init__(self, backup, written, directory, meter):
-        # type: (str, Manifest, str, Any) -> None
+        # type: (str, Manifest, str, t.Any) -> None
         self._backup = backup
         self._database_dir = written["data"]["database"]
-        self._node = written["server"].get("node")  # type: Any
+        self._node = written["server"].get("node")  # type: t.Any
         self._home = os.path.join(directory, "server")
         self._log = os.path.join(directory, "log")
         self._meter = meter
@@ -108,7 +108,7 @@ class _Trial(object):
             raise NoTrial(error.problem)
 
     def run(self):
-        # type: () -> Dict[str, List[str]]
+        # type: () -> dict[str, list[str]]
         """Return the names of the node's shards, by outcome."""
         if not trial_server.can_isolate():
             raise NoTrial("the node cannot create a network namespace")
@@ -164,7 +164,7 @@ class _Trial(object):
             raise NoTrial("the node has only {0} of memory available".format(byte_size(memory.available)))
 
     def _serve(self):
-        # type: () -> Dict[str, List[str]]
+        # type: () -> dict[str, list[str]]
         """Run the server until it exits or stalls, and return the subjects of its reports by outcome."""
         deadline = Deadline(STALL_SECONDS, job.monotonic)
         with trial_server.running(self._installation, self._node, self._home, self._log) as process:
@@ -174,7 +174,7 @@ class _Trial(object):
                 deadline.observe(procfs.read_text(self._log).count(trial_server.MARK))
             if process.poll() == -signal.SIGKILL:
                 raise NoTrial("the trial server was killed, possibly by the kernel's OOM killer")
-        reports = collections.defaultdict(list)  # type: Dict[str, List[str]]
+        reports = collections.defaultdict(list)  # type: dict[str, list[str]]
         for outcome, subject in REPORT.findall(procfs.read_text(self._log)):
             reports[outcome].append(subject)
         return reports

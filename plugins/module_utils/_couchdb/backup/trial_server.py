@@ -21,11 +21,11 @@ import socket
 import struct
 import uuid
 
+from ... import _annotations as t  # noqa: F401
 from ..._host import job, procfs
 from ..._runtime.current import runtime
 from ..._runtime.host import Launcher, Limits
 from ..._runtime.launcher import ImageLauncher
-from ..._typing import Any, Iterator  # noqa: F401
 from ..config import erlang, ini, live_file
 
 MEMORY_LIMIT = 1 << 30
@@ -123,7 +123,7 @@ class IsolatedLauncher(Launcher):
 
 
 def _launcher(program, pid):
-    # type: (str, int) -> Any
+    # type: (str, int) -> t.Any
     if runtime().selection:
         return ImageLauncher(runtime(), has_network=False)
     uid, _gid = procfs.account_of(pid)
@@ -132,7 +132,7 @@ def _launcher(program, pid):
 
 @contextlib.contextmanager
 def running(installation, node, directory, log):
-    # type: (Any, str, str, str) -> Iterator[Any]
+    # type: (t.Any, str, str, str) -> t.Iterator[t.Any]
     """Yield the process of a server in a directory. node: the Erlang name whose shards it opens."""
     environ = {name: value for name, value in installation.environ.items() if name in erlang.INHERITED}
     # Unlike bin/couchdb, this adds no vm.args, and so nothing that could lead to the live files.
@@ -159,7 +159,7 @@ def running(installation, node, directory, log):
 
 
 def _settings(installation, home):
-    # type: (Any, str) -> str
+    # type: (t.Any, str) -> str
     text = SETTINGS.format(home=home, data=DATA, random=uuid.uuid4().hex)
     for (section, key), value in sorted(installation.settings.items()):
         if section in STORAGE_SECTIONS:

@@ -23,11 +23,11 @@ import collections
 import functools
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._backup.meter import Meter  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import list_dir, os_path
 from ..._text import plural
-from ..._typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401
 from ..api.api import url_path
 from ..api.database_api import document_path
 from . import header
@@ -40,7 +40,7 @@ PATIENCE = 2 * WAKE_INTERVAL + 20
 QUERY_INTERVAL = 3
 """A replica can miss a query, because the server ends it with the first response."""
 SHARDS = ".shards"
-EMPTY_PURGE = {"_design/dbfleet-start-indexer": []}  # type: Dict[str, List[str]]
+EMPTY_PURGE = {"_design/dbfleet-start-indexer": []}  # type: dict[str, list[str]]
 """The id must be valid in a partitioned database. From 3.3.3, every sync of the shard hashes the ids of its purges, and
 crashes on one that has no partition and no leading underscore (mem3_rep.erl, couch_partition.erl)."""
 
@@ -51,7 +51,7 @@ view: any of its views. file: below view_index_dir. goal: the sequence that it m
 
 
 def index_dirs(data_dirs):
-    # type: (Iterable[str]) -> List[str]
+    # type: (t.Iterable[str]) -> list[str]
     """Return the directories that may be view_index_dir, given those of a backup's data."""
     found = []
     for directory in data_dirs:
@@ -67,16 +67,16 @@ class ViewBuilds(object):
     """node: the member's Erlang name. directories: the result of index_dirs()."""
 
     def __init__(self, client, node, directories, meter):
-        # type: (Any, str, List[str], Meter) -> None
+        # type: (t.Any, str, list[str], Meter) -> None
         self._client = client
         self._node = node
         self._directories = directories
         self._meter = meter
-        self._unreadable = set()  # type: Set[str]
-        self._known_in_use = set()  # type: Set[str]
+        self._unreadable = set()  # type: set[str]
+        self._known_in_use = set()  # type: set[str]
 
     def wait(self, clock, sleep):
-        # type: (Callable[[], float], Callable[[float], Any]) -> List[str]
+        # type: (t.Callable[[], float], t.Callable[[float], t.Any]) -> list[str]
         """Wait for the indexes of what the member has now. Return the design documents not seen to be built."""
         indexes = self._indexes()
         automatic = [index for index in indexes if index.is_automatic]
@@ -84,7 +84,7 @@ class ViewBuilds(object):
         return self._names_behind(indexes)
 
     def build(self, names, clock, sleep):
-        # type: (List[str], Callable[[], float], Callable[[float], Any]) -> List[str]
+        # type: (list[str], t.Callable[[], float], t.Callable[[float], t.Any]) -> list[str]
         """Build these design documents of a result of wait() on a member that serves. Return those still not built."""
         self._known_in_use = set(names)
         indexes = [index for index in self._indexes() if _name(index.database, index.design) in names]
@@ -93,7 +93,7 @@ class ViewBuilds(object):
         return [name for name in self._names_behind(indexes) if name in names]
 
     def _await(self, indexes, wake, wake_interval, clock, sleep):
-        # type: (List[Index], Callable[[Any], None], float, Callable[[], float], Callable[[float], Any]) -> None
+        # type: (list[Index], t.Callable[[t.Any], None], float, t.Callable[[], float], t.Callable[[float], t.Any]) -> None
         lags = self._lags(indexes)
         progressed_at = clock()
         woken_at = progressed_at
@@ -109,7 +109,7 @@ class ViewBuilds(object):
                 progressed_at = clock()
 
     def _names_behind(self, indexes):
-        # type: (List[Index]) -> List[str]
+        # type: (list[Index]) -> list[str]
         names = set(self._unreadable)
         behind = self._lags(indexes)
         if behind:
@@ -119,9 +119,9 @@ class ViewBuilds(object):
         return sorted(names)
 
     def _indexes(self):
-        # type: () -> List[Index]
+        # type: () -> list[Index]
         self._meter.begin("listing the views")
-        indexes = []  # type: List[Index]
+        indexes = []  # type: list[Index]
         for database, ranges in sorted(self._client.shard_maps().items()):
             self._meter.add()
             shards = [shard for shard, nodes in ranges.values() if self._node in nodes]
@@ -132,7 +132,7 @@ class ViewBuilds(object):
         return indexes
 
     def _of_database(self, shards, database):
-        # type: (List[str], str) -> List[Index]
+        # type: (list[str], str) -> list[Index]
         designs = {name: design for name, design in self._client.designs(database).items() if design.get("views")}
         if not designs:
             return []
@@ -165,7 +165,7 @@ class ViewBuilds(object):
         return ""
 
     def _lags(self, indexes):
-        # type: (Iterable[Index]) -> Dict[Index, int]
+        # type: (t.Iterable[Index]) -> dict[Index, int]
         lags = {index: index.goal - self._sequence(index) for index in indexes}
         return {index: lag for index, lag in lags.items() if lag > 0}
 
@@ -179,7 +179,7 @@ class ViewBuilds(object):
         return 0
 
     def _wake(self, indexes):
-        # type: (Iterable[Index]) -> None
+        # type: (t.Iterable[Index]) -> None
         for shard in sorted({index.shard for index in indexes}):
             try:
                 self._client.node_local("POST", self._node, [shard, "_purge"], body=EMPTY_PURGE)
@@ -187,7 +187,7 @@ class ViewBuilds(object):
                 continue
 
     def _query(self, indexes):
-        # type: (Iterable[Index]) -> None
+        # type: (t.Iterable[Index]) -> None
         for index in indexes:
             try:
                 self._client.request("GET", self._view_path(index) + "?limit=0&update=lazy")
@@ -224,7 +224,7 @@ def _name(database, design):
 
 
 def _is_automatic(design):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     setting = design.get("autoupdate")
     if isinstance(setting, dict):
         setting = setting.get("views")

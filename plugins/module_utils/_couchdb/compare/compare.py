@@ -25,9 +25,9 @@ import tempfile
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.threads import thread_pool
-from ..._typing import Any, Dict, Iterator, List, Optional, Set  # noqa: F401
 from ..api import pair
 from ..api.client import Client  # noqa: F401
 from ..api.names import BUILT_IN
@@ -53,14 +53,14 @@ PAUSE = 1.0
 
 
 def compare(params, connect, clock, sleep, report):
-    # type: (Dict[str, Any], pair.Connect, pair.Clock, pair.Sleep, pair.Report) -> Dict[str, Any]
+    # type: (dict[str, t.Any], pair.Connect, pair.Clock, pair.Sleep, pair.Report) -> dict[str, t.Any]
     """Return the result of couchdb_compare."""
     function_comparison = None
     if params.get("functions"):
         function_comparison = FunctionComparison()
 
     def compare_database(options, report):
-        # type: (Dict[str, Any], pair.Report) -> Dict[str, Any]
+        # type: (dict[str, t.Any], pair.Report) -> dict[str, t.Any]
         begun = clock()
         with _work_directory(options["work_dir"] or tempfile.gettempdir()) as directory:
             sides = []
@@ -80,7 +80,7 @@ class Comparison(object):
     """The comparison of one database. sides are its source and target. report gets the progress every few seconds."""
 
     def __init__(self, sides, params, clock, sleep, report):
-        # type: (List[Side], Dict[str, Any], pair.Clock, pair.Sleep, pair.Report) -> None
+        # type: (list[Side], dict[str, t.Any], pair.Clock, pair.Sleep, pair.Report) -> None
         self._sides = sides
         self._source, self._target = sides
         self._params = params
@@ -92,7 +92,7 @@ class Comparison(object):
         self._report = report
 
     def run(self, directory, function_comparison):
-        # type: (str, Optional[FunctionComparison]) -> Dict[str, Any]
+        # type: (str, t.Optional[FunctionComparison]) -> dict[str, t.Any]
         """Return the result for the database. Without function_comparison, its functions are not run."""
         # The marks come first, so that a write during the comparison invalidates them.
         source_metadata = Metadata(self._source.client, self._source.database)
@@ -130,7 +130,7 @@ class Comparison(object):
         )
 
     def _read_feeds(self, document_counts):
-        # type: (List[int]) -> None
+        # type: (list[int]) -> None
         """Store the rows of both changes feeds, which are read concurrently."""
         begun = self._clock()
         for side in self._sides:
@@ -194,23 +194,23 @@ class Comparison(object):
             raise FleetError(problem, remedy=remedy, reason="feed")
 
     def _with_designs(self, sample):
-        # type: (List[str]) -> List[str]
+        # type: (list[str]) -> list[str]
         """Return a sample plus the source's design documents, because each one affects the whole database."""
         designs = set(self._source.client.designs(self._source.database))
         built_in = BUILT_IN.get(self._source.database)
         return sample + sorted(designs - {built_in} - set(sample))
 
     def _compare_functions(self, function_comparison, tally):
-        # type: (FunctionComparison, Tally) -> Dict[str, Any]
+        # type: (FunctionComparison, Tally) -> dict[str, t.Any]
         # Applications that use the target may have replaced design documents there.
-        replaced = set()  # type: Set[int]
+        replaced = set()  # type: set[int]
         if self._is_target_in_use and tally.differing:
             replaced = tally.differing
         return function_comparison.compare(self._sides, tally.sample, lambda name: hashed(name) in replaced)
 
 
 def _differs_or_skipped(result):
-    # type: (Optional[Dict[str, Any]]) -> bool
+    # type: (t.Optional[dict[str, t.Any]]) -> bool
     """Return whether a comparison of indexes or functions found a difference or skipped one. None: it is turned off."""
     if not result:
         return False
@@ -218,7 +218,7 @@ def _differs_or_skipped(result):
 
 
 def _compare_metadata(source, target):
-    # type: (Metadata, Metadata) -> Dict[str, Any]
+    # type: (Metadata, Metadata) -> dict[str, t.Any]
     """Return the marks of both sides, and how their properties, security objects and _local documents differ."""
     properties = {}
     for name in differing_properties(source.properties, target.properties):
@@ -238,7 +238,7 @@ def _compare_metadata(source, target):
 
 
 def _compare_layout(source, target, target_client):
-    # type: (Metadata, Metadata, Client) -> Dict[str, Dict[str, int]]
+    # type: (Metadata, Metadata, Client) -> dict[str, dict[str, int]]
     """Return the numbers of shards (q) and replicas (n) where they differ. n also counts the target's members."""
     source_layout = layout(source.info)
     target_layout = layout(target.info)
@@ -252,7 +252,7 @@ def _compare_layout(source, target, target_client):
 
 
 def _compare_local(source, target):
-    # type: (Dict[str, int], Dict[str, int]) -> Dict[str, Any]
+    # type: (dict[str, int], dict[str, int]) -> dict[str, t.Any]
     """Return how the _local documents differ, given their hashes by id."""
     missing = sorted(set(source) - set(target))
     different = sorted(name for name in source if name in target and source[name] != target[name])
@@ -261,7 +261,7 @@ def _compare_local(source, target):
 
 
 def progress(rows_read, rows_expected, seconds):
-    # type: (int, int, float) -> Dict[str, Any]
+    # type: (int, int, float) -> dict[str, t.Any]
     """Return the progress of both feeds together."""
     rows_per_second = rows_read / max(seconds, 0.001)
     seconds_left = None
@@ -278,7 +278,7 @@ def progress(rows_read, rows_expected, seconds):
 
 @contextlib.contextmanager
 def _work_directory(parent):
-    # type: (str) -> Iterator[str]
+    # type: (str) -> t.Iterator[str]
     """Yield a temporary directory. An operating system error within the block is reported as a problem of the disk."""
     try:
         directory = tempfile.mkdtemp(prefix="couchdb_compare-", dir=parent)

@@ -14,7 +14,7 @@ __metaclass__ = type
 
 import hashlib
 
-from ..._typing import Any, Dict, List, Optional  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api.api import url_value
 from ..api.database_api import document_path
 from ..api.long_ids import is_long
@@ -25,7 +25,7 @@ BATCH = 20
 
 
 def different_content(sides, names):
-    # type: (List[Side], List[str]) -> List[str]
+    # type: (list[Side], list[str]) -> list[str]
     """Return the ids of the documents whose content differs under one revision."""
     source, target = sides
     different = []
@@ -40,7 +40,7 @@ def different_content(sides, names):
 
 
 def _differs(source, target, original, copy):
-    # type: (Side, Side, Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (Side, Side, dict[str, t.Any], dict[str, t.Any]) -> bool
     """Return whether a document of the source and its copy in the target have one revision but different content."""
     if original["_rev"] != copy["_rev"] or original == copy:
         return False
@@ -56,14 +56,14 @@ def _differs(source, target, original, copy):
 
 
 def _without_storage_details(document):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return a document in which each attachment is reduced to its content type."""
     content_types = {name: stub.get("content_type") for name, stub in document.get("_attachments", {}).items()}
     return dict(document, _attachments=content_types)
 
 
 def _attachment_fingerprint(side, document, attachment):
-    # type: (Side, Dict[str, Any], str) -> Optional[str]
+    # type: (Side, dict[str, t.Any], str) -> t.Optional[str]
     """Return the SHA-256 of an attachment. If its path does not fit into a URL, return its content in Base64."""
     name = document["_id"]
     if is_long(name + attachment):

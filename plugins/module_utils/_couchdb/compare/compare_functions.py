@@ -23,8 +23,8 @@ import json
 import re
 import uuid
 
+from ... import _annotations as t
 from ..._errors import FleetError, problem_of
-from ..._typing import Any, Callable, Dict, Iterator, List  # noqa: F401
 from ..api.api import url_path
 from ..api.client import Client  # noqa: F401
 from ..api.names import BUILT_IN, SCRATCH
@@ -34,8 +34,8 @@ from .validation import FUNCTION as VALIDATION
 from .view_digest import failure, hashed, members
 from .view_samples import VOLATILE
 
-Document = Dict[str, Any]
-CallShow = Callable[[str, Any], Any]
+Document = t.Dict[str, t.Any]
+CallShow = t.Callable[[str, t.Any], t.Any]
 """Calls a show function by name, with a request body. Returns its JSON, or {"error": the server's words}."""
 
 REPEATS = 5
@@ -104,7 +104,7 @@ AGREED = Outcome("", "")
 
 
 def functions(name, design):
-    # type: (str, Document) -> List[Function]
+    # type: (str, Document) -> list[Function]
     """Return the functions of a design document, named like _design/app/filters/mine."""
     candidates = [Function(VALIDATION, name + "/" + VALIDATION, design.get(VALIDATION))]
     for kind in ("filters", "updates"):
@@ -119,17 +119,17 @@ class FunctionComparison(object):
     def __init__(self):
         # type: () -> None
         # By the hash of a design document, the outcomes in each database in which it was fully run.
-        self._runs = {}  # type: Dict[int, List[Dict[str, Outcome]]]
+        self._runs = {}  # type: dict[int, list[dict[str, Outcome]]]
 
     def compare(self, sides, sample, is_replaced):
-        # type: (List[Side], List[str], Callable[[str], bool]) -> Dict[str, Any]
+        # type: (list[Side], list[str], t.Callable[[str], bool]) -> dict[str, t.Any]
         """Return the number of functions, and by name those that differ, were skipped, or cannot be run in the source.
 
         sample holds document ids. is_replaced says by id which design documents to leave out.
         """
         source, target = sides
         batches = None
-        outcomes = {}  # type: Dict[str, Outcome]
+        outcomes = {}  # type: dict[str, Outcome]
         for name, design in sorted(_designs_with_functions(source, is_replaced).items()):
             earlier_runs = self._runs.setdefault(hashed([name, design]), [])
             if len(earlier_runs) >= REPEATS:
@@ -142,7 +142,7 @@ class FunctionComparison(object):
             was_disturbed = any(outcome.category == "skipped" for outcome in run.values())
             if sample and not was_disturbed:
                 earlier_runs.append(run)
-        result = {category: {} for category in CATEGORIES}  # type: Dict[str, Any]
+        result = {category: {} for category in CATEGORIES}  # type: dict[str, t.Any]
         for name, outcome in outcomes.items():
             if outcome != AGREED:
                 result[outcome.category][name] = outcome.reason
@@ -151,7 +151,7 @@ class FunctionComparison(object):
 
 
 def _combined(runs):
-    # type: (List[Dict[str, Outcome]]) -> Dict[str, Outcome]
+    # type: (list[dict[str, Outcome]]) -> dict[str, Outcome]
     """Return one outcome for each function of several runs. It is AGREED only if it was in all of them."""
     outcomes = {}
     for name in runs[0]:
@@ -161,7 +161,7 @@ def _combined(runs):
 
 
 def _designs_with_functions(source, is_replaced):
-    # type: (Side, Callable[[str], bool]) -> Dict[str, Document]
+    # type: (Side, t.Callable[[str], bool]) -> dict[str, Document]
     """Return by id the design documents whose functions are compared, without their indexes."""
     built_in = BUILT_IN.get(source.database)
     designs = {}
@@ -181,10 +181,10 @@ def _without_indexes(design):
 
 
 def _batches(side, sample):
-    # type: (Side, List[str]) -> List[List[Document]]
+    # type: (Side, list[str]) -> list[list[Document]]
     """Return the sample documents in groups, one for each request."""
     names = [name for name in sample if not name.startswith("_design/")]
-    batches = [[]]  # type: List[List[Document]]
+    batches = [[]]  # type: list[list[Document]]
     batch_bytes = 0
     for start in range(0, len(names), BATCH):
         documents = side.client.documents(side.database, names[start : start + BATCH])
@@ -203,7 +203,7 @@ def _batches(side, sample):
 
 
 def _compare_design(source, target, name, design, batches):
-    # type: (Side, Side, str, Document, List[List[Document]]) -> Dict[str, Outcome]
+    # type: (Side, Side, str, Document, list[list[Document]]) -> dict[str, Outcome]
     """Return the outcome of each function of a design document, by name. After an error, all of them are skipped."""
     design_functions = functions(name, design)
     probe_design = _probe_design(design, design_functions)
@@ -226,7 +226,7 @@ def _compare_design(source, target, name, design, batches):
 
 
 def _probe_design(design, design_functions):
-    # type: (Document, List[Function]) -> Document
+    # type: (Document, list[Function]) -> Document
     """Return the design document for the temporary databases, with two show functions for each function."""
     shows = {}
     for number, function in enumerate(design_functions):
@@ -250,7 +250,7 @@ def _statements_returning(code):
 
 
 def _probe_context(source, design_text):
-    # type: (Side, str) -> Dict[str, Any]
+    # type: (Side, str) -> dict[str, t.Any]
     """Return the part of PROBE's input that all functions of a design document share."""
     security = source.client.security(source.database)
     return {
@@ -263,7 +263,7 @@ def _probe_context(source, design_text):
 
 @contextlib.contextmanager
 def _scratch_database(client, owner, design):
-    # type: (Client, List[str], Document) -> Iterator[CallShow]
+    # type: (Client, list[str], Document) -> t.Iterator[CallShow]
     """Store a design document in a temporary database, and yield a function that calls its show functions.
 
     owner identifies the comparison. A killed run's database with the same owner is removed first.
@@ -276,7 +276,7 @@ def _scratch_database(client, owner, design):
     database = prefix + uuid.uuid4().hex[:8]
 
     def call_show(show, body):
-        # type: (str, Any) -> Any
+        # type: (str, t.Any) -> t.Any
         try:
             return client.request("POST", url_path(database, "_design", "probe", "_show", show), body)
         except FleetError as error:
@@ -298,14 +298,14 @@ class _FunctionRunner(object):
     """
 
     def __init__(self, call_source, call_target, batches, is_volatile):
-        # type: (CallShow, CallShow, List[List[Document]], bool) -> None
+        # type: (CallShow, CallShow, list[list[Document]], bool) -> None
         self._call_source = call_source
         self._call_target = call_target
         self._batches = batches
         self._is_volatile = is_volatile
 
     def compare(self, number, context):
-        # type: (int, Dict[str, Any]) -> Outcome
+        # type: (int, dict[str, t.Any]) -> Outcome
         """Return the outcome of one function. context is PROBE's input without the documents."""
         # The unchanged code comes first: servers rewrite it before they compile it, and it can be in another language.
         source_error = _compilation_error(self._call_source, PLAIN_SHOW.format(number))
@@ -321,7 +321,7 @@ class _FunctionRunner(object):
         return AGREED
 
     def _compare_batch(self, show, context, batch):
-        # type: (str, Dict[str, Any], List[Document]) -> Outcome
+        # type: (str, dict[str, t.Any], list[Document]) -> Outcome
         probe_input = dict(context, documents=batch)
         in_source = self._call_source(show, probe_input)
         in_target = self._call_target(show, probe_input)

@@ -24,7 +24,7 @@ import io
 import os
 from zlib import crc32
 
-from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
+from ... import _annotations as t
 from ..api import users
 from ..api.changes import follow
 from ..api.client import Client  # noqa: F401
@@ -32,7 +32,7 @@ from ..api.names import BUILT_IN
 from .validation import REMOVED
 from .view_digest import hashed
 
-Difference = Dict[str, Any]
+Difference = t.Dict[str, t.Any]
 """A differing document, as in "first" of couchdb_compare: id, difference (its kind), source and target."""
 
 PART = 25000
@@ -91,7 +91,7 @@ class Side(object):
         self.parts = 1
         self._retries = retries
         self._directory = directory
-        self._since = 0  # type: Any
+        self._since = 0  # type: t.Any
         os.mkdir(directory)
 
     def document_count(self):
@@ -117,18 +117,18 @@ class Side(object):
         return Refresh(new_rows, document_count)
 
     def written_ids(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the ids of the documents written since the last read. Their rows are not stored."""
-        names = []  # type: List[str]
+        names = []  # type: list[str]
         for rows, sequence in follow(self.client, self.database, self._since, self._retries):
             self._since = sequence
             names += [row["id"] for row in rows]
         return names
 
     def store(self, since, tag):
-        # type: (Any, bytes) -> Any
+        # type: (t.Any, bytes) -> t.Any
         """Store the rows after a sequence, and return the last sequence."""
-        lines_by_part = {}  # type: Dict[int, List[bytes]]
+        lines_by_part = {}  # type: dict[int, list[bytes]]
         rows_written = self.rows
         last_sequence = since
         for rows, sequence in follow(self.client, self.database, since, self._retries):
@@ -152,13 +152,13 @@ class Side(object):
         return last_sequence
 
     def _write(self, lines_by_part):
-        # type: (Dict[int, List[bytes]]) -> None
+        # type: (dict[int, list[bytes]]) -> None
         for number, lines in lines_by_part.items():
             with io.open(self._path(number), "ab") as stream:
                 stream.writelines(lines)
 
     def part(self, number):
-        # type: (int) -> Dict[bytes, bytes]
+        # type: (int) -> dict[bytes, bytes]
         """Return the leaves and the tag of each document's last row in one file, by escaped id."""
         if not os.path.exists(self._path(number)):
             return {}
@@ -186,7 +186,7 @@ class Tally(object):
     """
 
     def __init__(self, sides, sample_size):
-        # type: (List[Side], int) -> None
+        # type: (list[Side], int) -> None
         self._source, self._target = sides
         self._sample_size = sample_size
         # The source goes first, so that its latest writes can have reached the target.
@@ -197,11 +197,11 @@ class Tally(object):
         self.listed = {"source": 0, "target": 0}
         self.counts = dict.fromkeys(KINDS, 0)
         self.recent = dict.fromkeys(TARGET_WRITES, 0)
-        self.first = []  # type: List[Difference]
-        self.examples = {}  # type: Dict[str, List[str]]
-        self.rehashed = {"documents": 0, "first": []}  # type: Dict[str, Any]
-        self.differing = set()  # type: Optional[Set[int]]
-        self.sample = []  # type: List[str]
+        self.first = []  # type: list[Difference]
+        self.examples = {}  # type: dict[str, list[str]]
+        self.rehashed = {"documents": 0, "first": []}  # type: dict[str, t.Any]
+        self.differing = set()  # type: t.Optional[set[int]]
+        self.sample = []  # type: list[str]
         self._built_in = BUILT_IN.get(self._source.database, "").encode("ascii")
         for number in range(self._source.parts):
             self.add(self._source.part(number), self._target.part(number))
@@ -218,7 +218,7 @@ class Tally(object):
         return self.listed == self.counted
 
     def add(self, source_rows, target_rows):
-        # type: (Dict[bytes, bytes], Dict[bytes, bytes]) -> None
+        # type: (dict[bytes, bytes], dict[bytes, bytes]) -> None
         """Compare one pair of files."""
         self.listed["source"] += len(source_rows)
         self.listed["target"] += len(target_rows)
@@ -238,7 +238,7 @@ class Tally(object):
         self._count(self._without_rehashed_users(differences))
 
     def _compare_rows(self, name, source_row, target_row):
-        # type: (bytes, bytes, bytes) -> Optional[Difference]
+        # type: (bytes, bytes, bytes) -> t.Optional[Difference]
         """Return how a document differs, or None if it does not or is moving. A side that lacks it has an empty row."""
         source_leaves, _tab, source_tag = source_row.rstrip(b"\n").partition(b"\t")
         target_leaves, _tab, target_tag = target_row.rstrip(b"\n").partition(b"\t")
@@ -266,7 +266,7 @@ class Tally(object):
         }
 
     def _mark_target_updates(self, differences):
-        # type: (List[Difference]) -> None
+        # type: (list[Difference]) -> None
         """Change the kind "revisions" to "newer" or "conflicts" where the target has all revisions of the source."""
         source_revisions = {}
         for difference in differences:
@@ -285,7 +285,7 @@ class Tally(object):
         self._mark_conflicts(branched)
 
     def _mark_conflicts(self, branched):
-        # type: (List[Difference]) -> None
+        # type: (list[Difference]) -> None
         """Set the kind "conflicts" where the target has more live leaves. A feed does not say which leaves are live."""
         for start in range(0, len(branched), BATCH):
             batch = {difference["id"]: difference for difference in branched[start : start + BATCH]}
@@ -296,7 +296,7 @@ class Tally(object):
                     batch[name]["difference"] = "conflicts"
 
     def _without_rehashed_users(self, differences):
-        # type: (List[Difference]) -> List[Difference]
+        # type: (list[Difference]) -> list[Difference]
         """Record the users who differ only in an upgraded password hash, and return the other differences."""
         added_revisions = {}
         for difference in differences:
@@ -309,7 +309,7 @@ class Tally(object):
         return [difference for difference in differences if difference["id"] not in rehashed]
 
     def _rehashed_users(self, added_revisions):
-        # type: (Dict[str, Set[str]]) -> Set[str]
+        # type: (dict[str, set[str]]) -> set[str]
         """Return the users whose only new revision is the winning one, and has only an upgraded hash."""
         names = sorted(added_revisions)
         rehashed = set()
@@ -324,7 +324,7 @@ class Tally(object):
         return rehashed
 
     def _count(self, differences):
-        # type: (List[Difference]) -> None
+        # type: (list[Difference]) -> None
         """Add differences to counts, recent, examples and first."""
         for difference in differences:
             kind = difference["difference"]
@@ -341,14 +341,14 @@ class Tally(object):
 
 
 def _live_leaf_counts(side, names):
-    # type: (Side, List[str]) -> Dict[str, int]
+    # type: (Side, list[str]) -> dict[str, int]
     """Return by id the number of leaves that are not deleted. Deleted documents are left out."""
     documents = side.client.documents(side.database, names, "conflicts")
     return {name: 1 + len(document.get("_conflicts", ())) for name, document in documents.items()}
 
 
 def _parse_leaves(leaves):
-    # type: (bytes) -> Optional[Dict[str, Any]]
+    # type: (bytes) -> t.Optional[dict[str, t.Any]]
     """Return the revisions and the deleted flag of a stored row, or None for a document that the side lacks."""
     if not leaves:
         return None

@@ -18,8 +18,8 @@ __metaclass__ = type
 import struct
 import tempfile
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
-from ..._typing import IO, Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.pair import Clock, Sleep  # noqa: F401
 from .compare_revisions import Side  # noqa: F401
 from .index_reader import IndexReader
@@ -33,7 +33,7 @@ ROW = struct.Struct(">QQQ")
 
 
 def compare_views(sides, excluded, directory, is_target_in_use, clock, sleep):
-    # type: (List[Side], Optional[Set[int]], str, bool, Clock, Sleep) -> Dict[str, Any]
+    # type: (list[Side], t.Optional[set[int]], str, bool, Clock, Sleep) -> dict[str, t.Any]
     """Return the number of indexes, and by name those that differ, were skipped, or are broken in the source.
 
     excluded holds the hashed ids of differing documents, or is None if there are too many. The documents that are
@@ -41,7 +41,7 @@ def compare_views(sides, excluded, directory, is_target_in_use, clock, sleep):
     """
     comparison = _IndexComparison(sides, directory, clock, sleep)
     indexes = comparison.source_indexes()
-    result = {"indexes": len(indexes), "different": {}, "skipped": {}, "broken": {}}  # type: Dict[str, Any]
+    result = {"indexes": len(indexes), "different": {}, "skipped": {}, "broken": {}}  # type: dict[str, t.Any]
     for name, index in sorted(indexes.items()):
         if excluded is None:
             result["skipped"][name] = "too many documents differ"
@@ -67,7 +67,7 @@ class _IndexComparison(object):
     """Reads indexes on both sides. directory takes the spool files."""
 
     def __init__(self, sides, directory, clock, sleep):
-        # type: (List[Side], str, Clock, Sleep) -> None
+        # type: (list[Side], str, Clock, Sleep) -> None
         source, target = sides
         self._sides = sides
         self._source_reader = IndexReader(source.client, source.database)
@@ -75,14 +75,14 @@ class _IndexComparison(object):
         self._directory = directory
         self._clock = clock
         self._sleep = sleep
-        self._timeouts = {}  # type: Dict[str, FleetError]  # by the design document or search endpoint that is busy
+        self._timeouts = {}  # type: dict[str, FleetError]  # by the design document or search endpoint that is busy
 
     def source_indexes(self):
-        # type: () -> Dict[str, Index]
+        # type: () -> dict[str, Index]
         return self._source_reader.indexes()
 
     def digests(self, index, excluded):
-        # type: (Index, Set[int]) -> Tuple[Digest, Digest]
+        # type: (Index, set[int]) -> tuple[Digest, Digest]
         """Return an index's digests in source and target. The documents written meanwhile are added to excluded."""
         # The server goes on building after a timeout, so moving on would start one build after the other.
         builder = index.design if index.endpoint == VIEW else index.endpoint
@@ -111,7 +111,7 @@ class _IndexComparison(object):
                     raise
 
     def _read_digests(self, index, excluded):
-        # type: (Index, Set[int]) -> Tuple[Digest, Digest]
+        # type: (Index, set[int]) -> tuple[Digest, Digest]
         # The rows go to disk first, because only afterwards is it known which documents were written meanwhile.
         with self._new_spool() as source_spool, self._new_spool() as target_spool:
             source_totals = _spool_rows(self._source_reader, index, source_spool)
@@ -121,12 +121,12 @@ class _IndexComparison(object):
             return _digest(source_spool, source_totals, excluded), _digest(target_spool, target_totals, excluded)
 
     def _new_spool(self):
-        # type: () -> IO[bytes]
+        # type: () -> t.IO[bytes]
         return tempfile.TemporaryFile(dir=self._directory)
 
 
 def _spool_rows(reader, index, spool):
-    # type: (IndexReader, Index, IO[bytes]) -> Digest
+    # type: (IndexReader, Index, t.IO[bytes]) -> Digest
     """Write an index's rows to a file. Return its totals, or its error if the server cannot query it."""
     try:
         for row in reader.rows(index):
@@ -137,7 +137,7 @@ def _spool_rows(reader, index, spool):
 
 
 def _digest(spool, totals, excluded):
-    # type: (IO[bytes], Digest, Set[int]) -> Digest
+    # type: (t.IO[bytes], Digest, set[int]) -> Digest
     """Return the digest of the spooled rows, completed by the result of _spool_rows()."""
     digest = summarize(_spooled_rows(spool, excluded))
     # Totals cannot leave out single documents.
@@ -147,7 +147,7 @@ def _digest(spool, totals, excluded):
 
 
 def _spooled_rows(spool, excluded):
-    # type: (IO[bytes], Set[int]) -> Iterator[Tuple[int, int, int]]
+    # type: (t.IO[bytes], set[int]) -> t.Iterator[tuple[int, int, int]]
     """Yield the rows in a spool file, except those of the excluded documents."""
     spool.seek(0)
     record = spool.read(ROW.size)

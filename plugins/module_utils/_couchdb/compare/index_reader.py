@@ -14,7 +14,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api.api import url_path
 from ..api.client import (
     Client,  # noqa: F401
@@ -46,10 +46,10 @@ class IndexReader(object):
         # type: (Client, str) -> None
         self._client = client
         self._database = database
-        self._partitions = None  # type: Optional[List[str]]
+        self._partitions = None  # type: t.Optional[list[str]]
 
     def indexes(self):
-        # type: () -> Dict[str, Index]
+        # type: () -> dict[str, Index]
         """Return the database's indexes by name."""
         designs = self._client.designs(self._database)
         if not designs:
@@ -57,7 +57,7 @@ class IndexReader(object):
         return indexes(designs, is_partitioned(self._client.database(self._database)))
 
     def paths(self, index):
-        # type: (Index) -> Iterable[str]
+        # type: (Index) -> t.Iterable[str]
         """Return the path of an index, or one path per partition."""
         if not index.partitioned:
             return [index_path(self._database, index, None)]
@@ -68,7 +68,7 @@ class IndexReader(object):
         return (index_path(self._database, index, partition) for partition in self._partitions)
 
     def rows(self, index):
-        # type: (Index) -> Iterator[Tuple[int, int, int]]
+        # type: (Index) -> t.Iterator[tuple[int, int, int]]
         """Yield the hashes of id, key and whole row. Search indexes have no rows to list."""
         if index.endpoint != VIEW:
             return
@@ -78,13 +78,13 @@ class IndexReader(object):
                 yield hashed(row["id"]), hashed(key), hashed([row["id"], key, _normalized(row["value"])])
 
     def _all_rows(self, path):
-        # type: (str) -> Iterator[Dict[str, Any]]
+        # type: (str) -> t.Iterator[dict[str, t.Any]]
         """Yield the rows of a query. Continue where query_limit or partition_query_limit cut a response short."""
         count = 0
         page_path = path
         while True:
             count_before = count
-            header = {}  # type: Dict[str, Any]
+            header = {}  # type: dict[str, t.Any]
             for row in self._client.rows(page_path, header):
                 count += 1
                 yield row
@@ -136,7 +136,7 @@ class IndexReader(object):
 
 
 def _normalized(value, is_reduced=False):
-    # type: (Any, bool) -> Any
+    # type: (t.Any, bool) -> t.Any
     """Return a JSON value in which 1.0 is 1.
 
     A reduce result also loses what depends on the shape of the B-tree: the order of lists, and rounding errors.

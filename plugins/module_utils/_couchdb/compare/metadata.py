@@ -10,8 +10,8 @@ __metaclass__ = type
 
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import CLUSTERED_PURGE, CREATION_TIME, LOCAL_DOCS, SHARD_UUIDS
 from ..api.api import url_path
 from ..api.client import Client  # noqa: F401
@@ -35,7 +35,7 @@ class Metadata(object):
     """
 
     def __init__(self, client, database, info=None):
-        # type: (Client, str, Optional[Dict[str, Any]]) -> None
+        # type: (Client, str, t.Optional[dict[str, t.Any]]) -> None
         self.info = info or client.database(database)
         self.properties = properties(client, database, self.info)
         self.security = client.security(database)
@@ -43,14 +43,14 @@ class Metadata(object):
         self._created = 0
         if CREATION_TIME.applies_to(client.api()):
             self._created = int(self.info.get("instance_start_time") or 0)
-        first_rows = []  # type: List[Dict[str, Any]]
+        first_rows = []  # type: list[dict[str, t.Any]]
         if not SHARD_UUIDS.applies_to(client.api()):
             # Only the content shows that the database was recreated.
             first_rows = list(client.rows(url_path(database, "_all_docs") + "?limit=100"))
         self._first_rows_hash = hashed(first_rows)
 
     def mark(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return a small record by which a later run detects any change of the database.
 
         Compare seq through the changes feed: in a cluster, its text depends on which replicas responded.
@@ -68,7 +68,7 @@ class Metadata(object):
 
 
 def properties(client, database, info):
-    # type: (Client, str, Dict[str, Any]) -> Dict[str, Any]
+    # type: (Client, str, dict[str, t.Any]) -> dict[str, t.Any]
     """Return those LIMITS of a database that its server has, and whether it is partitioned."""
     values = {}
     for limit, first_version in LIMITS:
@@ -79,20 +79,20 @@ def properties(client, database, info):
 
 
 def differing_properties(source, target):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> list[str]
     """Return the names of the properties that both sides have, with different values."""
     return sorted(name for name in source if name in target and source[name] != target[name])
 
 
 def layout(info):
-    # type: (Dict[str, Any]) -> Dict[str, int]
+    # type: (dict[str, t.Any]) -> dict[str, int]
     """Return a database's numbers of shards (q) and replicas (n). Old versions do not report them."""
     cluster = info.get("cluster") or {}
     return {key: cluster[key] for key in ("q", "n") if key in cluster}
 
 
 def local_documents(client, database):
-    # type: (Client, str) -> Iterator[Dict[str, Any]]
+    # type: (Client, str) -> t.Iterator[dict[str, t.Any]]
     """Yield the _local documents of applications, without _rev."""
     for row in client.rows(url_path(database, "_local_docs") + "?include_docs=true"):
         # CouchDB 2.1 leaves _id out of the body.
@@ -105,7 +105,7 @@ def local_documents(client, database):
 
 
 def local_hashes(client, database):
-    # type: (Client, str) -> Optional[Dict[str, int]]
+    # type: (Client, str) -> t.Optional[dict[str, int]]
     """Return the hashes of the _local documents by id, or None if the server cannot list them."""
     try:
         return {body["_id"]: hashed(body) for body in local_documents(client, database)}
@@ -117,7 +117,7 @@ def local_hashes(client, database):
 
 
 def effective_security(security):
-    # type: (Any) -> Any
+    # type: (t.Any) -> t.Any
     """Return a security object without empty members and with sorted lists, which grants the same access."""
     if isinstance(security, dict):
         members = {name: effective_security(value) for name, value in security.items()}
@@ -128,7 +128,7 @@ def effective_security(security):
 
 
 def sequence_number(sequence):
-    # type: (Any) -> int
+    # type: (t.Any) -> int
     """Return the counter at the start of a sequence of any version, or the generation of a revision. Otherwise 0."""
     digits = re.search(r"\d+", str(sequence))
     return int(digits.group(0)) if digits else 0

@@ -12,8 +12,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Dict, Iterator, List, Tuple  # noqa: F401
 from ..api import pair
 from ..api.api import url_path
 from ..api.changes import follow
@@ -26,16 +26,16 @@ KINDS = ("writes", "deletions", "designs")
 
 
 def count(params, connect, report):
-    # type: (Dict[str, Any], pair.Connect, pair.Report) -> Dict[str, Any]
+    # type: (dict[str, t.Any], pair.Connect, pair.Report) -> dict[str, t.Any]
     """Return the result of couchdb_compare with the option source_since."""
 
     def count_database(options, _report):
-        # type: (Dict[str, Any], pair.Report) -> Dict[str, Any]
+        # type: (dict[str, t.Any], pair.Report) -> dict[str, t.Any]
         source = connect(options["source"])
         target = connect(options["target"])
         databases = pair.databases(options)
         since = _usable_sequence(source, databases.source, options["source_since"].get(databases.source, 0))
-        found = {kind: {"documents": 0, "first": []} for kind in KINDS}  # type: Dict[str, Dict[str, Any]]
+        found = {kind: {"documents": 0, "first": []} for kind in KINDS}  # type: dict[str, dict[str, t.Any]]
         for rows, _sequence in follow(source, databases.source, since, options["source"]["retries"]):
             for kind, name in _unreplicated(rows, target, databases):
                 found[kind]["documents"] += 1
@@ -47,7 +47,7 @@ def count(params, connect, report):
 
 
 def _usable_sequence(source, database, since):
-    # type: (Client, str, Any) -> Any
+    # type: (Client, str, t.Any) -> t.Any
     """Return the sequence, or 0 if the server rejects it, as it can for a database that was recreated."""
     try:
         source.pending(database, since)
@@ -59,7 +59,7 @@ def _usable_sequence(source, database, since):
 
 
 def _unreplicated(rows, target, databases):
-    # type: (List[Dict[str, Any]], Client, pair.DatabaseNames) -> Iterator[Tuple[str, str]]
+    # type: (list[dict[str, t.Any]], Client, pair.DatabaseNames) -> t.Iterator[tuple[str, str]]
     """Yield the kind and the id of each row that would change a document of the target."""
     leaves = {row["id"]: [change["rev"] for change in row["changes"]] for row in rows}
     leaves.pop(BUILT_IN.get(databases.source), None)
@@ -73,7 +73,7 @@ def _unreplicated(rows, target, databases):
 
 
 def _live_ids(client, database, names):
-    # type: (Client, str, List[str]) -> Iterator[str]
+    # type: (Client, str, list[str]) -> t.Iterator[str]
     """Yield the ids that exist and are not deleted, without reading the documents."""
     for start in range(0, len(names), IDS_PER_REQUEST):
         keys = names[start : start + IDS_PER_REQUEST]

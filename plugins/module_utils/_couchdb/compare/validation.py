@@ -20,8 +20,8 @@ import json
 import re
 import uuid
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
-from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import CLUSTERED_PURGE
 from ..api.api import url_path
 from ..api.client import Client  # noqa: F401
@@ -51,7 +51,7 @@ HEADER = re.compile(r"(?:\s|\(|//[^\n]*\n|/\*(?:(?!\*/).)*\*/)*function\b[^(]*\(
 
 
 def exempt(source, target, databases, user):
-    # type: (Client, Client, DatabaseNames, Optional[str]) -> bool
+    # type: (Client, Client, DatabaseNames, t.Optional[str]) -> bool
     """Write the temporary revisions that are not there yet, and return whether any is needed."""
     source_designs = source.designs(databases.source)
     target_designs = target.designs(databases.target)
@@ -71,7 +71,7 @@ def exempt(source, target, databases, user):
 
 
 def _with_small_attachments(source, database, design):
-    # type: (Client, str, Dict[str, Any]) -> Dict[str, Dict[str, Any]]
+    # type: (Client, str, dict[str, t.Any]) -> dict[str, dict[str, t.Any]]
     """Return a design document by its id. Large attachments are left out, and arrive with the real revision."""
     name = design["_id"]
     stubs = design.get("_attachments", {}).values()
@@ -81,7 +81,7 @@ def _with_small_attachments(source, database, design):
 
 
 def _validating_designs(source, source_database, source_designs, target_designs):
-    # type: (Client, str, Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (Client, str, dict[str, t.Any], dict[str, t.Any]) -> list[str]
     """Return the ids of the design documents with a validation function that the source has, or once had.
 
     Functions that only the target ever had stay in force, and so do the servers' own.
@@ -93,14 +93,14 @@ def _validating_designs(source, source_database, source_designs, target_designs)
 
 
 def _temporary_revision(source_design, target_design):
-    # type: (Dict[str, Any], Dict[str, Any]) -> str
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> str
     """Return a new revision id that wins against a design document on both sides. A side that lacks it has {}."""
     latest = max(sequence_number(source_design.get("_rev")), sequence_number(target_design.get("_rev")))
     return "{0}-{1}{2}".format(latest + LEAD, ACTIVE, uuid.uuid4().hex[:16])
 
 
 def _with_exemption(design, user):
-    # type: (Dict[str, Any], Optional[str]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Optional[str]) -> dict[str, t.Any]
     """Return a design document whose validation returns early for one user, or is suspended if that is impossible."""
     design = dict(design)
     code = u"{0}".format(design.pop(FUNCTION, ""))
@@ -114,7 +114,7 @@ def _with_exemption(design, user):
 
 
 def _without_exemption(design):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return a design document as it was before _with_exemption()."""
     design = dict(design)
     if SUSPENDED in design:
@@ -153,7 +153,7 @@ def restore(target, database, purge, check_mode):
 
 
 def _exempting_revisions(target, database):
-    # type: (Client, str) -> List[Dict[str, Any]]
+    # type: (Client, str) -> list[dict[str, t.Any]]
     """Return the live revisions of design documents that hold an exemption. A missing database has none."""
     try:
         designs = target.designs(database)
@@ -173,14 +173,14 @@ def _exempting_revisions(target, database):
 
 
 def _live_leaves(target, database, name):
-    # type: (Client, str, str) -> List[Dict[str, Any]]
+    # type: (Client, str, str) -> list[dict[str, t.Any]]
     """Return a document's leaf revisions on all replicas, without the deleted ones."""
     rows = target.find(document_path(database, name) + "?open_revs=all&r={0}".format(ALL_REPLICAS)) or []
     return [row["ok"] for row in rows if "ok" in row and not row["ok"].get("_deleted")]
 
 
 def _delete_temporary_revision(target, database, leaf, purge):
-    # type: (Client, str, Dict[str, Any], bool) -> None
+    # type: (Client, str, dict[str, t.Any], bool) -> None
     """End the branch of a temporary revision with a tombstone, whose hash begins with REMOVED."""
     generation = sequence_number(leaf["_rev"]) + 1
     leaf_hash = leaf["_rev"].partition("-")[2]

@@ -24,12 +24,12 @@ import json
 import struct
 from zlib import crc32
 
+from ... import _annotations as t
 from ..._errors import FleetError  # noqa: F401
 from ..._text import plural
-from ..._typing import Any, Dict, Iterable, Optional, Tuple  # noqa: F401
 from ..api.api import url_path
 
-Digest = Dict[str, Any]
+Digest = t.Dict[str, t.Any]
 
 HASH_RANGE = 1 << 48
 """Hashes and their sums stay exact in every JSON parser."""
@@ -51,13 +51,13 @@ canonical_json = json.JSONEncoder(sort_keys=True, separators=(",", ":")).encode
 
 
 def hashed(value):
-    # type: (Any) -> int
+    # type: (t.Any) -> int
     """Return the hash of a JSON value."""
     return int(hashlib.sha256(canonical_json(value).encode("ascii")).hexdigest()[:HASH_DIGITS], 16)
 
 
 def indexes(designs, partitioned):
-    # type: (Dict[str, Any], bool) -> Dict[str, Index]
+    # type: (dict[str, t.Any], bool) -> dict[str, Index]
     """Return the indexes of design documents by a name such as _design/app/_view/by_date.
 
     partitioned says whether the database is. A design document can opt out of that.
@@ -75,7 +75,7 @@ def indexes(designs, partitioned):
 
 
 def _defines_index(endpoint, name, definition):
-    # type: (str, str, Any) -> bool
+    # type: (str, str, t.Any) -> bool
     if not isinstance(definition, dict):
         return False
     if endpoint != VIEW:
@@ -85,7 +85,7 @@ def _defines_index(endpoint, name, definition):
 
 
 def members(body, field):
-    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], str) -> dict[str, t.Any]
     """Return the object in a field of a design document, or {} if there is none."""
     # Old versions store design documents of any shape.
     if isinstance(body.get(field), dict):
@@ -94,14 +94,14 @@ def members(body, field):
 
 
 def is_partitioned(info):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether a database is partitioned, given its info."""
     props = info.get("props") or {}
     return bool(props.get("partitioned"))
 
 
 def index_path(database, index, partition):
-    # type: (str, Index, Optional[str]) -> str
+    # type: (str, Index, t.Optional[str]) -> str
     """Return the path that queries an index. partition matters only if the index is partitioned."""
     segments = [database]
     if index.partitioned:
@@ -111,7 +111,7 @@ def index_path(database, index, partition):
 
 
 def summarize(rows):
-    # type: (Iterable[Tuple[int, int, int]]) -> Digest
+    # type: (t.Iterable[tuple[int, int, int]]) -> Digest
     """Return the digest of the rows of IndexReader.rows()."""
     count = 0
     content = 0

@@ -25,17 +25,17 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ... import _annotations as t
 from ..._errors import FleetError
-from ..._typing import Any, Callable, Dict, Iterable, Iterator, List  # noqa: F401
 from ..api.client import Client  # noqa: F401
 from ..api.transport import SLOW_FUNCTION_REMEDY
 from .view_digest import server_words
 
-Sample = Dict[str, Any]
+Sample = t.Dict[str, t.Any]
 """Stored as JSON: the key and the definition of a set of views, its places, the documents, and results by view."""
-Place = List[str]
+Place = t.List[str]
 """A database, and the id of a design document in it."""
-Result = Dict[str, Any]
+Result = t.Dict[str, t.Any]
 """What a view returns for a sample: error, or else rows and, where they apply, digest and reduces."""
 
 SCRATCH = "dbfleet_view_check_"
@@ -61,14 +61,14 @@ class ViewSampler(object):
     """Samples and evaluates the views of one node. shards maps each database to the node's shards of it."""
 
     def __init__(self, client, node, shards):
-        # type: (Client, str, Dict[str, List[str]]) -> None
+        # type: (Client, str, dict[str, list[str]]) -> None
         self._client = client
         self._node = node
         self._shards = shards
-        self._design_counts = {}  # type: Dict[str, int]  # by database
+        self._design_counts = {}  # type: dict[str, int]  # by database
 
     def record(self):
-        # type: () -> Iterator[Sample]
+        # type: () -> t.Iterator[Sample]
         """Yield a sample for each distinct set of views. The node must be in service."""
         self.remove_leftovers()
         for _key, view_set in sorted(self._distinct_view_sets().items()):
@@ -76,7 +76,7 @@ class ViewSampler(object):
             yield dict(sample, results=self._evaluate(sample, "before"))
 
     def compare(self, samples):
-        # type: (Iterable[Sample]) -> ViewComparison
+        # type: (t.Iterable[Sample]) -> ViewComparison
         """Evaluate the recorded samples again, and compare the results."""
         compared = 0
         differences = []
@@ -112,10 +112,10 @@ class ViewSampler(object):
                 self._request("DELETE", [name])
 
     def _distinct_view_sets(self):
-        # type: () -> Dict[str, Sample]
+        # type: () -> dict[str, Sample]
         """Return by key each distinct set of views, as a sample that still lacks its documents and results."""
         # With a database per user, thousands of design documents are identical.
-        samples = {}  # type: Dict[str, Sample]
+        samples = {}  # type: dict[str, Sample]
         for database in sorted(self._shards):
             designs = self._client.unless_deleted(database, self._client.designs) or {}
             self._design_counts[database] = len(designs)
@@ -130,7 +130,7 @@ class ViewSampler(object):
         return samples
 
     def _unedited_places(self, sample):
-        # type: (Sample) -> List[Place]
+        # type: (Sample) -> list[Place]
         """Return the places whose design document is unchanged. One that cannot be read counts as unchanged."""
         places = []
         for database, name in sample["places"]:
@@ -146,7 +146,7 @@ class ViewSampler(object):
         return places
 
     def _fullest(self, places):
-        # type: (List[Place]) -> List[Place]
+        # type: (list[Place]) -> list[Place]
         """Return up to DATABASES_PER_VIEW places, those whose databases have the most documents for a view."""
         if len(places) <= DATABASES_PER_VIEW:
             return places
@@ -157,7 +157,7 @@ class ViewSampler(object):
         return fullest_first[:DATABASES_PER_VIEW]
 
     def _sample_documents(self, definition, places):
-        # type: (Dict[str, Any], List[Place]) -> List[Dict[str, Any]]
+        # type: (dict[str, t.Any], list[Place]) -> list[dict[str, t.Any]]
         """Return documents that each view has indexed, and documents from both ends of a shard."""
         shards = []
         for database, design in self._fullest(places):
@@ -173,15 +173,15 @@ class ViewSampler(object):
             groups.append(listings)
         for order in ("", "&descending=true"):
             groups.append([Listing(shard, ["_all_docs"], order) for shard, _design_name in shards])
-        documents = {}  # type: Dict[str, Dict[str, Any]]
+        documents = {}  # type: dict[str, dict[str, t.Any]]
         for listings in groups:
             documents.update(self._listed_documents(listings, MAX_SAMPLE_BYTES // len(groups)))
         return list(documents.values())
 
     def _listed_documents(self, listings, bytes_left):
-        # type: (List[Listing], int) -> Dict[str, Dict[str, Any]]
+        # type: (list[Listing], int) -> dict[str, dict[str, t.Any]]
         """Return the first listed documents by id, until there are SAMPLE of them or they have used up the bytes."""
-        documents = {}  # type: Dict[str, Dict[str, Any]]
+        documents = {}  # type: dict[str, dict[str, t.Any]]
         for listing in listings:
             query = "?limit={0}{1}".format(SAMPLE, listing.options)
             rows = self._get_unless_refused([listing.shard] + listing.path, query).get("rows", ())
@@ -198,7 +198,7 @@ class ViewSampler(object):
         return documents
 
     def _get_unless_refused(self, path, query):
-        # type: (List[str], str) -> Dict[str, Any]
+        # type: (list[str], str) -> dict[str, t.Any]
         """Return a response, or {}: the view may be broken or partitioned, and documents may be deleted meanwhile."""
         try:
             return self._request("GET", path, query)
@@ -208,7 +208,7 @@ class ViewSampler(object):
             return {}
 
     def _evaluate(self, sample, moment):
-        # type: (Sample, str) -> Dict[str, Result]
+        # type: (Sample, str) -> dict[str, Result]
         """Build a sample's views in a temporary database, and return their results by name."""
         database = "{0}{1}_{2}".format(SCRATCH, moment, sample["key"][:16])
         views = _views(sample["definition"])
@@ -231,7 +231,7 @@ class ViewSampler(object):
             self._request("DELETE", [database])
 
     def _query(self, database, name, view):
-        # type: (str, str, Dict[str, Any]) -> Result
+        # type: (str, str, dict[str, t.Any]) -> Result
         """Return the result of one view in a temporary database."""
         path = [database, "_design", "sample", "_view", name]
         rows = self._request("GET", path, "?reduce=false")["rows"]
@@ -246,18 +246,18 @@ class ViewSampler(object):
         return result
 
     def _request(self, method, path, query="", body=None):
-        # type: (str, List[str], str, Any) -> Any
+        # type: (str, list[str], str, t.Any) -> t.Any
         return self._client.node_local(method, self._node, path, query, body)
 
 
 def _definition(design):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the members of a design document that define its views."""
     return {key: design[key] for key in ("language", "views") if key in design}
 
 
 def _views(definition):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the views that have a map function, by name."""
     views = definition.get("views")
     if not isinstance(views, dict):
@@ -267,7 +267,7 @@ def _views(definition):
 
 
 def _with_empty_attachments(document):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Replace a document's stubs with empty attachments, and return it. A stub cannot be saved in another database."""
     for name, stub in list(document.get("_attachments", {}).items()):
         document["_attachments"][name] = {"content_type": stub["content_type"], "data": ""}
@@ -275,7 +275,7 @@ def _with_empty_attachments(document):
 
 
 def _result_or_error(function, *arguments):
-    # type: (Callable[..., Dict[str, Any]], Any) -> Dict[str, Any]
+    # type: (t.Callable[..., dict[str, t.Any]], t.Any) -> dict[str, t.Any]
     """Return the result of a call, or {"error": the server's words} if the server refuses its request."""
     try:
         return function(*arguments)
@@ -293,7 +293,7 @@ def _is_refusal(error):
 
 
 def _digest(value):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     return hashlib.sha256(to_bytes(json.dumps(value, sort_keys=True))).hexdigest()
 
 

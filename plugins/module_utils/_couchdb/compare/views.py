@@ -8,8 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Dict, Optional  # noqa: F401
 from ..api import pair
 from ..api.client import (
     ARGUMENTS,
@@ -37,11 +37,11 @@ WITHOUT_ROWS = "?limit=0&reduce=false"
 
 
 def build(params, connect, check_mode, clock, sleep, report):
-    # type: (Dict[str, Any], pair.Connect, bool, pair.Clock, pair.Sleep, pair.Report) -> Dict[str, Any]
+    # type: (dict[str, t.Any], pair.Connect, bool, pair.Clock, pair.Sleep, pair.Report) -> dict[str, t.Any]
     """Return the result of couchdb_views."""
 
     def build_database(options, report):
-        # type: (Dict[str, Any], pair.Report) -> Dict[str, Any]
+        # type: (dict[str, t.Any], pair.Report) -> dict[str, t.Any]
         views = Views(connect(options), options["database"], options["limit"], clock, sleep, report)
         return views.build(check_mode)
 
@@ -59,11 +59,11 @@ class Views(object):
         self._clock = clock
         self._sleep = sleep
         self._report = report
-        self._position = None  # type: Optional[int]
+        self._position = None  # type: t.Optional[int]
         self._last_progress = 0.0
 
     def build(self, check_mode):
-        # type: (bool) -> Dict[str, Any]
+        # type: (bool) -> dict[str, t.Any]
         """Build the views that lag behind. Return how many design documents have views, and why some failed."""
         views = self._one_view_per_design()
         changed = False
@@ -81,7 +81,7 @@ class Views(object):
         return {"changed": changed, "design_documents": len(views), "failures": failures}
 
     def _one_view_per_design(self):
-        # type: () -> Dict[str, Index]
+        # type: () -> dict[str, Index]
         """Return the last view of each design document. A query of one view builds all views of its design document."""
         indexes = IndexReader(self._client, self._database).indexes()
         return {index.design: index for _name, index in sorted(indexes.items()) if index.endpoint == VIEW}

@@ -17,10 +17,10 @@ import glob
 import os
 import re
 
+from ... import _annotations as t
 from ..._host import procfs
-from ..._typing import Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 
-Name = Tuple[str, str]
+Name = t.Tuple[str, str]
 
 FLAG = "maintenance_mode"
 IN_MAINTENANCE = ("couchdb", FLAG)
@@ -46,20 +46,20 @@ Line = collections.namedtuple("Line", ["text", "name", "starts_setting"])
 
 
 def ini_files(etc, kinds=("default", "local")):
-    # type: (str, Iterable[str]) -> List[str]
+    # type: (str, t.Iterable[str]) -> list[str]
     """Return the ini files of a configuration directory in the order in which CouchDB reads them."""
     return [path for path in _ini_entries(etc, kinds) if os.path.isfile(path)]
 
 
 def dangling_ini_links(etc):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the links to nothing that CouchDB takes for ini files, such as an editor's lock. They prevent its start."""
     return [path for path in _ini_entries(etc, ("default", "local")) if not os.path.exists(path)]
 
 
 def _ini_entries(etc, kinds):
-    # type: (str, Iterable[str]) -> List[str]
-    paths = []  # type: List[str]
+    # type: (str, t.Iterable[str]) -> list[str]
+    paths = []  # type: list[str]
     for kind in kinds:
         paths += glob.glob(os.path.join(etc, kind + ".ini"))
         # Erlang's wildcard also matches names that begin with a dot.
@@ -69,12 +69,12 @@ def _ini_entries(etc, kinds):
 
 
 def parse_ini(text, first_wins=False):
-    # type: (str, bool) -> Dict[Name, Setting]
+    # type: (str, bool) -> dict[Name, Setting]
     """Return a file's settings in order.
 
     Of a repeated key the last counts, or with first_wins the first that has a value.
     """
-    settings = collections.OrderedDict()  # type: Dict[Name, Setting]
+    settings = collections.OrderedDict()  # type: dict[Name, Setting]
     for name, lines in _lines_of_each_setting(text):
         has_value = name in settings and bool(settings[name].value)
         if first_wins and has_value:
@@ -84,10 +84,10 @@ def parse_ini(text, first_wins=False):
 
 
 def _lines_of_each_setting(text):
-    # type: (str) -> List[Tuple[Name, List[str]]]
+    # type: (str) -> list[tuple[Name, list[str]]]
     """Return the name and the lines of each setting. A repeated key is listed each time."""
     entries = []
-    current_lines = []  # type: List[str]
+    current_lines = []  # type: list[str]
     for line in _scan(text):
         if line.starts_setting:
             current_lines = [line.text]
@@ -98,9 +98,9 @@ def _lines_of_each_setting(text):
 
 
 def _scan(text):
-    # type: (str) -> Iterator[Line]
+    # type: (str) -> t.Iterator[Line]
     section = ""
-    name = None  # type: Optional[Name]
+    name = None  # type: t.Optional[Name]
     for line in text.rstrip("\n").split("\n"):
         header = SECTION.match(line)
         if header:
@@ -116,7 +116,7 @@ def _scan(text):
 
 
 def _key(line):
-    # type: (str) -> Optional[str]
+    # type: (str) -> t.Optional[str]
     """Return the key that a line sets, or None for a comment or any other line."""
     left, equals, _right = line.partition("=")
     key = left.strip()
@@ -126,7 +126,7 @@ def _key(line):
 
 
 def _value(lines):
-    # type: (List[str]) -> str
+    # type: (list[str]) -> str
     """Return the value of a setting's lines, without comments."""
     _left, _equals, first_part = lines[0].partition("=")
     parts = [first_part] + lines[1:]
@@ -134,7 +134,7 @@ def _value(lines):
 
 
 def ambiguous(text):
-    # type: (str) -> List[Name]
+    # type: (str) -> list[Name]
     """Return the repeated keys whose value depends on the CouchDB version."""
     first = parse_ini(text, first_wins=True)
     last = parse_ini(text)
@@ -142,7 +142,7 @@ def ambiguous(text):
 
 
 def chain(texts, first_wins=False):
-    # type: (Iterable[str], bool) -> Dict[Name, str]
+    # type: (t.Iterable[str], bool) -> dict[Name, str]
     """Return the effective values of several ini files. A later file wins."""
     values = {}
     for text in texts:
@@ -158,14 +158,14 @@ def _new_setting(name, value):
 
 
 def merged(text, settings):
-    # type: (str, Dict[Name, Setting]) -> str
+    # type: (str, dict[Name, Setting]) -> str
     """Apply the settings to an ini file, keeping its order and comments.
 
     A key that has to change is written once, where it first stood. A new key goes to the end of its section.
     """
     to_write = _names_to_write(text, settings)
-    lines = []  # type: List[str]
-    written = set()  # type: Set[Name]
+    lines = []  # type: list[str]
+    written = set()  # type: set[Name]
     for line in _scan(text):
         if line.name not in to_write:
             lines.append(line.text)
@@ -180,7 +180,7 @@ def merged(text, settings):
 
 
 def _names_to_write(text, settings):
-    # type: (str, Dict[Name, Setting]) -> List[Name]
+    # type: (str, dict[Name, Setting]) -> list[Name]
     """Return the names of the settings that a file lacks, or for which some version reads another value in it."""
     present = parse_ini(text)
     repeated = ambiguous(text)
@@ -192,9 +192,9 @@ def _names_to_write(text, settings):
 
 
 def _append_to_section(lines, section, new_lines):
-    # type: (List[str], str, List[str]) -> None
+    # type: (list[str], str, list[str]) -> None
     """Insert lines after the last line of a section that is not blank. A missing section is added at the end."""
-    end = None  # type: Optional[int]
+    end = None  # type: t.Optional[int]
     current_section = ""
     for number, line in enumerate(lines):
         header = SECTION.match(line)
@@ -221,14 +221,14 @@ def in_maintenance(text):
 
 
 def carried_over(new, kept, defaults):
-    # type: (str, str, Tuple[Dict[Name, str], Dict[Name, str]]) -> str
+    # type: (str, str, tuple[dict[Name, str], dict[Name, str]]) -> str
     """Merge the old local.ini (kept) into the new one, and enable maintenance mode.
 
     defaults holds the old effective settings and the new version's defaults. A data directory whose default has changed
     is set to its former value.
     """
     former_values, new_defaults = defaults
-    settings = collections.OrderedDict()  # type: Dict[Name, Setting]
+    settings = collections.OrderedDict()  # type: dict[Name, Setting]
     for (section, key), setting in parse_ini(kept, first_wins=True).items():
         if key != FLAG:
             settings[section, key] = setting
@@ -244,7 +244,7 @@ def carried_over(new, kept, defaults):
 
 
 def argument(text, option):
-    # type: (str, str) -> Optional[str]
+    # type: (str, str) -> t.Optional[str]
     """Return the last value of an option of vm.args without its quotes, or None if it is not given."""
     words = " ".join(_argument_lines(text)).split()
     values = [following for word, following in zip(words, words[1:]) if word == option]
@@ -254,7 +254,7 @@ def argument(text, option):
 
 
 def lost_arguments(new, kept):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return the lines of the old vm.args (kept) that the new one lacks, apart from the node's identity.
 
     The value of a line that sounds secret is masked.
@@ -273,7 +273,7 @@ def lost_arguments(new, kept):
 
 
 def _argument_lines(text):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the lines of vm.args that are neither blank nor comments, with single spaces."""
     lines = [" ".join(line.split()) for line in text.split("\n")]
     return [line for line in lines if line and not line.startswith("#")]

@@ -18,21 +18,21 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t
 from ..._errors import name_list
 from ..._evidence import finding
-from ..._typing import Any, Dict, Iterable, List, Sequence, Set, Tuple  # noqa: F401
 from ..._version_rules.couchdb import READS_BOTH
 from . import config, damage, defaults, erlang, ini, live_file, marked, package_scripts
 from .own_settings import FORMATS, FORMATS_FILE, OwnSettings, backup_directory, release
 
-Finding = Dict[str, str]
-Name = Tuple[str, str]
+Finding = t.Dict[str, str]
+Name = t.Tuple[str, str]
 
 DAMAGE_CAUSE = "when the marked lines of an earlier release of this collection were removed"
 
 
 def check(params, scripts, arguments=()):
-    # type: (Dict[str, Any], List[str], Sequence[str]) -> List[Finding]
+    # type: (dict[str, t.Any], list[str], t.Sequence[str]) -> list[Finding]
     """Return the findings for a node that runs version, with these arguments, and is to run target.
 
     scripts has the texts of the package scripts that the change may run.
@@ -59,12 +59,12 @@ def check(params, scripts, arguments=()):
 
 
 def _subjects(names):
-    # type: (Iterable[Tuple[str, str]]) -> List[str]
+    # type: (t.Iterable[tuple[str, str]]) -> list[str]
     return ["/".join(name) for name in names]
 
 
 def _damage_findings(etc, state_dir, is_upgrade):
-    # type: (str, str, bool) -> List[Finding]
+    # type: (str, str, bool) -> list[Finding]
     # Settings without effect do not hold up a rollback, or a run that has nothing to do.
     severity = "blocker" if is_upgrade else "warning"
     moved, backup_by_lost_name = damage.find(etc, state_dir)
@@ -97,7 +97,7 @@ def _damage_findings(etc, state_dir, is_upgrade):
 
 
 def _script_findings(etc, scripts):
-    # type: (str, List[str]) -> List[Finding]
+    # type: (str, list[str]) -> list[Finding]
     message = "{0} has {1}, on which the package's script fails while the server is stopped"
     findings = []
     for path, fault in package_scripts.failures(etc, scripts):
@@ -106,7 +106,7 @@ def _script_findings(etc, scripts):
 
 
 def _kept_formats_findings(etc, own, version):
-    # type: (str, OwnSettings, str) -> List[Finding]
+    # type: (str, OwnSettings, str) -> list[Finding]
     """Report a node that still has the former formats set, in a marked block or in our own file."""
     for path in config.ini_files(etc):
         if marked.keeps_formats(live_file.read(path)):
@@ -137,7 +137,7 @@ def _former_formats_finding(own, version):
 
 
 def _reads_default_d(arguments):
-    # type: (Sequence[str]) -> bool
+    # type: (t.Sequence[str]) -> bool
     """Return whether a server with these arguments reads default.d, which -couch_ini can leave out."""
     sources = erlang.ini_sources(arguments)
     if not sources:
@@ -146,7 +146,7 @@ def _reads_default_d(arguments):
 
 
 def _planned_formats_finding(settings, own, target):
-    # type: (Dict[Name, str], OwnSettings, str) -> Finding
+    # type: (dict[Name, str], OwnSettings, str) -> Finding
     """Return a note that the target will write the former formats, or a blocker if its settings prevent that."""
     overridden = _overridden_formats(settings)
     if not overridden:
@@ -163,7 +163,7 @@ def _planned_formats_finding(settings, own, target):
 
 
 def _overridden_formats(settings):
-    # type: (Dict[Name, str]) -> List[Name]
+    # type: (dict[Name, str]) -> list[Name]
     """Return the settings of the former formats that do not have our value. The operator's own value wins over ours."""
     overridden = []
     for (section, key), value in FORMATS:
@@ -178,7 +178,7 @@ def _overridden_formats(settings):
 
 
 def _newer_settings_findings(etc, backup_etc, settings, target):
-    # type: (str, str, Dict[Name, str], str) -> List[Finding]
+    # type: (str, str, dict[Name, str], str) -> list[Finding]
     """Report the settings made since the upgrade that only the newer version's default.ini lists."""
     old_keys = defaults.supported(live_file.read(os.path.join(backup_etc, "default.ini")))
     new_keys = defaults.supported(live_file.read(os.path.join(etc, "default.ini")))
@@ -209,8 +209,8 @@ def _newer_settings_findings(etc, backup_etc, settings, target):
 
 
 def _all_spellings(names):
-    # type: (Iterable[Name]) -> Set[Name]
-    spellings = set()  # type: Set[Name]
+    # type: (t.Iterable[Name]) -> set[Name]
+    spellings = set()  # type: set[Name]
     for name in names:
         spellings.update(defaults.spellings(name))
     return spellings

@@ -20,10 +20,10 @@ import collections
 import glob
 import os
 
-from ..._typing import List, Set, Tuple  # noqa: F401
+from ... import _annotations as t
 from . import config, defaults, ini, live_file, marked
 
-Name = Tuple[str, str]
+Name = t.Tuple[str, str]
 
 BLOCK_SECTIONS = ("couchdb", "chttpd_auth")
 """The sections of the blocks. Their keys fell to the section above when the header went."""
@@ -38,11 +38,11 @@ Damage = collections.namedtuple("Damage", ["moved", "lost"])
 
 def find(etc, state_dir):
     # type: (str, str) -> Damage
-    present = set()  # type: Set[Name]
+    present = set()  # type: set[Name]
     for path in _local_ini_files(etc):
         present.update(_names(live_file.read(path)))
 
-    moved = set()  # type: Set[Name]
+    moved = set()  # type: set[Name]
     lost = {}
     for backup_path in _backed_up_files(etc, state_dir):
         text = live_file.read(backup_path)
@@ -59,27 +59,27 @@ def find(etc, state_dir):
 
 
 def rule_out(backup, paths):
-    # type: (str, List[str]) -> None
+    # type: (str, list[str]) -> None
     """Record that the blocks in a backup of these files are removed by key, so that a later deletion is no loss."""
     if os.path.isdir(backup) and any(marked.keeps_formats(live_file.read(path)) for path in paths):
         open(os.path.join(backup, CLEAN_EDITS), "a").close()
 
 
 def _names(text):
-    # type: (str) -> Set[Name]
+    # type: (str) -> set[Name]
     """Return the names that have a value in a file."""
     return {ini.name_of(line) for line in ini.scan(text) if line.key and line.value}
 
 
 def _local_ini_files(etc):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     return config.ini_files(etc, kinds=("local",))
 
 
 def _backed_up_files(etc, state_dir):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return the local ini files in the backups that are not ruled out, oldest first."""
-    paths = []  # type: List[str]
+    paths = []  # type: list[str]
     for backup in glob.glob(os.path.join(state_dir, "backup", "*")):
         if not os.path.exists(os.path.join(backup, CLEAN_EDITS)):
             paths += _local_ini_files(os.path.join(backup, "files", etc.lstrip("/")))
@@ -87,7 +87,7 @@ def _backed_up_files(etc, state_dir):
 
 
 def _moved_by_name(present, default_ini):
-    # type: (Set[Name], str) -> List[Name]
+    # type: (set[Name], str) -> list[Name]
     """Return the entries whose key belongs to a block's section, and which stand in a section that lacks such a key."""
     documented = defaults.documented(default_ini)
     block_keys = {key for section, key in documented if section in BLOCK_SECTIONS}

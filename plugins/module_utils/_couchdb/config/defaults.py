@@ -16,11 +16,11 @@ __metaclass__ = type
 
 import re
 
-from ..._typing import Dict, List, Optional, Set, Tuple  # noqa: F401
+from ... import _annotations as t
 from . import ini
 from .known_defaults import DEFAULTS, FORMER_SECTIONS
 
-Name = Tuple[str, str]
+Name = t.Tuple[str, str]
 
 COMMENTED_DEFAULT = re.compile(r"^;(?=\[[^\]]+\]\s*$|[\w.:-]+ *=)", re.MULTILINE)
 """The semicolon before a default or its section. Prose and examples have a space after theirs."""
@@ -38,7 +38,7 @@ SIZE_LIMIT = re.compile(r"\[(couchdb|c?httpd|purge)\] max_\w*(size|length|number
 
 
 def effects(old, new):
-    # type: (Dict[str, str], Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str], dict[str, str]) -> dict[str, str]
     """Return which requests the new defaults refuse. The arguments and the result are by label."""
     known_refusals = _known_refusals()
     refusals = {}
@@ -52,7 +52,7 @@ def effects(old, new):
 
 
 def _known_refusals():
-    # type: () -> Dict[Tuple[str, str], str]
+    # type: () -> dict[tuple[str, str], str]
     """Return which requests a default refuses, by label and value."""
     refusals = {}
     for default in DEFAULTS:
@@ -72,7 +72,7 @@ def _limit(value):
 
 
 def applying(text, version, settings):
-    # type: (str, Tuple[int, ...], Dict[Name, str]) -> Dict[Name, str]
+    # type: (str, tuple[int, ...], dict[Name, str]) -> dict[Name, str]
     """Return the defaults of a version, given its default.ini, except those that have no effect with these settings."""
     defaults = {name: value for name, value in documented(text).items() if value is not None}
     for default in DEFAULTS:
@@ -92,9 +92,9 @@ def applying(text, version, settings):
 
 
 def documented(text):
-    # type: (str) -> Dict[Name, Optional[str]]
+    # type: (str) -> dict[Name, t.Optional[str]]
     """Return each key that a default.ini lists, with None if its comments give several values."""
-    defaults = {}  # type: Dict[Name, Optional[str]]
+    defaults = {}  # type: dict[Name, t.Optional[str]]
     written_lines = ini.scan(text)
     uncommented_lines = ini.scan(COMMENTED_DEFAULT.sub("", text), ini.ANY_SEMICOLON)
     for written, uncommented in zip(written_lines, uncommented_lines):
@@ -118,7 +118,7 @@ def documented(text):
 
 
 def supported(text):
-    # type: (str) -> Set[Name]
+    # type: (str) -> set[Name]
     """Return the keys that a version reads, given its default.ini. Without that, none are known."""
     if not text:
         return set()
@@ -130,14 +130,14 @@ def supported(text):
 
 
 def spellings(name):
-    # type: (Name) -> List[Name]
+    # type: (Name) -> list[Name]
     """Return the names under which a setting counts, in order of precedence."""
     section, key = name
     return [name] + [(former_section, key) for former_section in FORMER_SECTIONS.get(section, ())]
 
 
 def lookup(settings, name):
-    # type: (Dict[Name, str], Name) -> Optional[str]
+    # type: (dict[Name, str], Name) -> t.Optional[str]
     """Return the value of a setting from its own section or else a former one, or None."""
     for spelling in spellings(name):
         if spelling in settings:

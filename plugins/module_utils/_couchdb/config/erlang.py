@@ -11,9 +11,9 @@ __metaclass__ = type
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._host import procfs
 from ..._runtime.current import runtime
-from ..._typing import Dict, List, Sequence  # noqa: F401
 from . import config
 
 PROGRAM = "beam.smp"
@@ -30,13 +30,13 @@ WORD = r"(?:'[^']*'|\"[^\"]*\"|\S)+"
 
 
 def command_line(pid):
-    # type: (int) -> List[str]
+    # type: (int) -> list[str]
     """Return a process's arguments, which include those of vm.args, without masking the cookie."""
     return procfs.read_text("/proc/{0}/cmdline".format(pid)).split("\0")
 
 
 def next_arguments(vm_args, environment):
-    # type: (str, Dict[str, str]) -> List[str]
+    # type: (str, dict[str, str]) -> list[str]
     """Return the arguments that the text of vm.args and the environment give to the next start."""
     sources = [re.sub(COMMENT, "", vm_args)]
     sources += [environment.get(name, "") for name in FLAG_VARIABLES]
@@ -44,12 +44,12 @@ def next_arguments(vm_args, environment):
 
 
 def settings(arguments):
-    # type: (List[str]) -> Dict[str, str]
+    # type: (list[str]) -> dict[str, str]
     """Return the values of FLAGS and of the kernel's inet_dist parameters, under names such as "vm.args -name".
 
     The distinct values of a repeated flag are sorted and joined.
     """
-    values_by_flag = {}  # type: Dict[str, List[str]]
+    values_by_flag = {}  # type: dict[str, list[str]]
     for position, flag in enumerate(arguments[:-1]):
         following = arguments[position + 1]
         if flag in FLAGS:
@@ -71,7 +71,7 @@ def _unquoted(text):
 
 
 def ini_sources(arguments):
-    # type: (Sequence[str]) -> List[str]
+    # type: (t.Sequence[str]) -> list[str]
     """Return the files and directories of -couch_ini, which replace the usual ones."""
     if "-couch_ini" not in arguments:
         return []
@@ -85,12 +85,12 @@ def ini_sources(arguments):
 
 
 def ini_files(etc, arguments):
-    # type: (str, List[str]) -> List[str]
+    # type: (str, list[str]) -> list[str]
     """Return the ini files that a server with these arguments reads, or the usual ones if the arguments give none."""
     root = runtime().layout.root
     # The server runs in the directory above etc, where its relative paths begin.
     home = os.path.dirname(etc.rstrip("/"))[len(root) :]
-    paths = []  # type: List[str]
+    paths = []  # type: list[str]
     for source in ini_sources(arguments):
         path = root + os.path.join(home, source)
         if os.path.isdir(path):

@@ -19,13 +19,13 @@ __metaclass__ = type
 import collections
 import re
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list
-from ..._typing import Dict, Iterable, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..._version_rules.couchdb import INI_DIALECTS, LAST_KEY_WINS, NO_DELETION, SEMICOLON_IN_VALUES
 from . import config
 
-Name = Tuple[str, str]
-Version = Tuple[int, ...]
+Name = t.Tuple[str, str]
+Version = t.Tuple[int, ...]
 
 # What starts a comment.
 SEMICOLON_AFTER_BLANK = r"(^|[ \t]);"
@@ -36,7 +36,7 @@ Line = collections.namedtuple("Line", ["text", "section", "key", "value", "is_he
 
 
 def scan(text, comment=SEMICOLON_AFTER_BLANK):
-    # type: (str, str) -> List[Line]
+    # type: (str, str) -> list[Line]
     """Split a file into lines, which give the same text when they are joined."""
     lines = []
     section = ""
@@ -59,9 +59,9 @@ def name_of(line):
 
 
 def effective(texts, version):
-    # type: (Iterable[str], Version) -> Dict[Name, str]
+    # type: (t.Iterable[str], Version) -> dict[Name, str]
     """Return the settings that a version takes from a chain of files. A later file wins."""
-    settings = {}  # type: Dict[Name, str]
+    settings = {}  # type: dict[Name, str]
     for text in texts:
         entries = _entries(text.replace("\r\n", "\n").replace("\r", "\n"), version)  # as config.erl splits it
         if not NO_DELETION.applies_to(version):
@@ -76,7 +76,7 @@ def effective(texts, version):
 
 
 def _entries(text, version):
-    # type: (str, Version) -> List[Tuple[Name, str]]
+    # type: (str, Version) -> list[tuple[Name, str]]
     """Return the names and values that a version reads in one file. Of several with one name, the last counts."""
     if not LAST_KEY_WINS.applies_to(version):
         return [(name, setting.value) for name, setting in config.parse_ini(text, first_wins=True).items()]
@@ -85,7 +85,7 @@ def _entries(text, version):
 
 
 def values(text, name):
-    # type: (str, Name) -> List[str]
+    # type: (str, Name) -> list[str]
     """Return the value of each line with this key."""
     return [line.value for line in scan(text) if name_of(line) == name]
 
@@ -96,7 +96,7 @@ def has_section(text, section):
 
 
 def assign(text, name, wanted):
-    # type: (str, Name, Sequence[str]) -> str
+    # type: (str, Name, t.Sequence[str]) -> str
     """Give the lines of a key the wanted values, in order, and remove its surplus lines.
 
     A key without any line gets one, with the last wanted value.
@@ -114,7 +114,7 @@ def assign(text, name, wanted):
 
 
 def put(text, name, value):
-    # type: (str, Name, Optional[str]) -> str
+    # type: (str, Name, t.Optional[str]) -> str
     """Set every line of a key, because versions disagree on which one counts. None removes them."""
     if value is None:
         return assign(text, name, [])
@@ -154,7 +154,7 @@ def _add(text, name, value):
 
 
 def _end_of_first_section(lines, section):
-    # type: (List[Line], str) -> Optional[int]
+    # type: (list[Line], str) -> t.Optional[int]
     """Return the position after the last content below a section's first header, or None if there is no header."""
     headers = [number for number, line in enumerate(lines) if line.is_header and line.section == section]
     if not headers:
@@ -177,14 +177,14 @@ def _is_content(line):
 
 
 def without_headers(lines, numbers):
-    # type: (List[Line], Iterable[int]) -> str
+    # type: (list[Line], t.Iterable[int]) -> str
     """Join the lines, without those of the numbered headers that have no settings below them."""
     unused = {number for number in numbers if _is_empty_section(lines, number)}
     return "".join(line.text for number, line in enumerate(lines) if number not in unused)
 
 
 def _is_empty_section(lines, header_number):
-    # type: (List[Line], int) -> bool
+    # type: (list[Line], int) -> bool
     for line in lines[header_number + 1 :]:
         if _is_content(line):
             return line.is_header
@@ -192,9 +192,9 @@ def _is_empty_section(lines, header_number):
 
 
 def require_same(path, before, after, own):
-    # type: (str, str, str, Iterable[Name]) -> None
+    # type: (str, str, str, t.Iterable[Name]) -> None
     """Fail unless every version reads the same from both texts, apart from the own keys."""
-    changed = set()  # type: Set[Name]
+    changed = set()  # type: set[Name]
     for version in INI_DIALECTS:
         old = dict(_entries(before, version))
         new = dict(_entries(after, version))
@@ -217,6 +217,6 @@ def label(name):
 
 
 def labels(names):
-    # type: (Iterable[Name]) -> str
+    # type: (t.Iterable[Name]) -> str
     """Return names as a list for a message."""
     return name_list([label(name) for name in names])

@@ -16,7 +16,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Sequence  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..._version_rules import couchdb as rules
 from ..._version_rules.table import Rule  # noqa: F401
 
@@ -43,7 +43,7 @@ class Default:
     """
 
     def __init__(self, name, original, changes=(), is_documented=True):
-        # type: (str, str, Sequence[Change], bool) -> None
+        # type: (str, str, t.Sequence[Change], bool) -> None
         self.name = name
         self.section, self.key = name.split("/")
         self.original = original
@@ -51,7 +51,7 @@ class Default:
         self.is_documented = is_documented
 
     def value_in(self, version):
-        # type: (Sequence[int]) -> str
+        # type: (t.Sequence[int]) -> str
         """Return the default of a version."""
         for change in reversed(self.changes):
             if change.rule.applies_to(version):

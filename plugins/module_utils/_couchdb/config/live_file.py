@@ -25,14 +25,14 @@ import shutil
 import sys
 import time
 
+from ... import _annotations as t
 from ... import _limits
 from ..._errors import FleetError
 from ..._host import files, links
 from ..._runtime.current import runtime
-from ..._typing import Any, BinaryIO, Callable, Dict, Iterable, Tuple  # noqa: F401
 from . import ini
 
-Name = Tuple[str, str]
+Name = t.Tuple[str, str]
 
 SETTLE = 0.1
 """Seconds in which CouchDB finishes a write that it has begun."""
@@ -57,18 +57,18 @@ def read(path):
 
 
 def _whole_text(source):
-    # type: (BinaryIO) -> str
+    # type: (t.BinaryIO) -> str
     source.seek(0)
     return decode(source.read())
 
 
 def _has_text(source, text):
-    # type: (BinaryIO, str) -> bool
+    # type: (t.BinaryIO, str) -> bool
     return _whole_text(source) == text
 
 
 def decode(content):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return bytes as a native string, from which encode() gives the same bytes."""
     if sys.version_info[0] == 2:
         return content
@@ -76,17 +76,17 @@ def decode(content):
 
 
 def encode(text):
-    # type: (Any) -> bytes
+    # type: (t.Any) -> bytes
     if isinstance(text, bytes):
         return text
     return text.encode("utf-8", "surrogateescape")
 
 
 def edit(path, change, own, pause=time.sleep):
-    # type: (str, Callable[[str], str], Iterable[Name], Callable[[float], Any]) -> None
+    # type: (str, t.Callable[[str], str], t.Iterable[Name], t.Callable[[float], t.Any]) -> None
     """Apply an idempotent change of the own keys, until the file keeps it. Fail after ATTEMPTS readings."""
     path = links.resolve(path)
-    missed_writes = {}  # type: Dict[Name, MissedWrite]
+    missed_writes = {}  # type: dict[Name, MissedWrite]
     for _attempt in range(ATTEMPTS):
         # The open file still shows what CouchDB writes to it after it has been replaced.
         with open(path, "rb", 0) as source:
@@ -107,7 +107,7 @@ def edit(path, change, own, pause=time.sleep):
 
 
 def _writes_between(old, new):
-    # type: (str, str) -> Dict[Name, MissedWrite]
+    # type: (str, str) -> dict[Name, MissedWrite]
     """Return the keys whose values differ between two texts of a file."""
     # CouchDB truncates the file before it writes, so an empty one does not mean that its keys were removed.
     if not new or new == old:
@@ -122,7 +122,7 @@ def _writes_between(old, new):
 
 
 def _with_missed_writes(text, missed_writes):
-    # type: (str, Dict[Name, MissedWrite]) -> str
+    # type: (str, dict[Name, MissedWrite]) -> str
     """Apply the missed writes, except to keys that were written again since."""
     for name, write in sorted(missed_writes.items()):
         if ini.values(text, name) == write.old_values:
@@ -131,7 +131,7 @@ def _with_missed_writes(text, missed_writes):
 
 
 def _replace(path, text, is_unchanged):
-    # type: (str, str, Callable[[], bool]) -> bool
+    # type: (str, str, t.Callable[[], bool]) -> bool
     """Write the text unless the file has changed. Return whether the path now is another file."""
     # A container that mounts the file itself would keep the replaced one.
     if runtime().layout.mount_of(path).get("source") == path:
@@ -162,7 +162,7 @@ def _replace(path, text, is_unchanged):
 
 
 def _overwrite(path, text, is_unchanged):
-    # type: (str, str, Callable[[], bool]) -> None
+    # type: (str, str, t.Callable[[], bool]) -> None
     """Write the text in place, unless the file has changed."""
     if is_unchanged():
         with links.held(path) as held_path, open(held_path, "r+b") as target:
@@ -170,7 +170,7 @@ def _overwrite(path, text, is_unchanged):
 
 
 def _write(target, text):
-    # type: (Any, str) -> None
+    # type: (t.Any, str) -> None
     """Make a text the whole content of a newly opened file, durably."""
     target.write(encode(text))
     target.truncate()

@@ -15,8 +15,8 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Dict  # noqa: F401
 from ..._version_rules.couchdb import REREADS_INI_FILES
 from ..api.client import connect_locally
 from . import config, ini, live_file
@@ -31,7 +31,7 @@ write different revisions, and that conflict locks the user out (couch_users_db.
 
 
 def connect(formats_file, login):
-    # type: (str, Dict[str, str]) -> Any
+    # type: (str, dict[str, str]) -> t.Any
     """Return a client of the server that reads this file, which is in its default.d or local.d."""
     etc = os.path.dirname(os.path.dirname(formats_file))
     if not os.path.isfile(os.path.join(etc, "default.ini")):  # the login must not go to a guessed address
@@ -46,7 +46,7 @@ def connect(formats_file, login):
 
 
 def end(client):
-    # type: (Any) -> bool
+    # type: (t.Any) -> bool
     """Let the server take these settings from its files. Return whether one has changed."""
     if not REREADS_INI_FILES.applies_to(client.api()):  # an earlier version has no other formats
         return False

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import re
 
-from ..._typing import Iterator, List, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from . import config, ini
 
 MARKER = re.compile(
@@ -23,7 +23,7 @@ KEYS = FORMATS + (config.IN_MAINTENANCE,)
 
 
 def _lines_without_markers(text):
-    # type: (str) -> Iterator[Tuple[ini.Line, bool]]
+    # type: (str) -> t.Iterator[tuple[ini.Line, bool]]
     """Yield each line except the markers, and whether it is in a block."""
     is_in_block = False
     for line in ini.scan(text):
@@ -58,7 +58,7 @@ def without_blocks(text):
 
     Whatever CouchDB wrote into or after a block stays in its section.
     """
-    lines = []  # type: List[ini.Line]
+    lines = []  # type: list[ini.Line]
     block_headers = []
     for line, is_in_block in _lines_without_markers(text):
         if is_in_block and _is_ours(line):

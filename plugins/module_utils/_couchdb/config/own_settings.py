@@ -25,15 +25,15 @@ import functools
 import os
 import re
 
+from ... import _annotations as t
 from ..._host import files, run_state, store
 from ..._packages import package_manager
 from ..._runtime.current import runtime
-from ..._typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import READS_BOTH, REREADS_INI_FILES
 from ..api.api import api_version
 from . import config, damage, ini, live_file, marked
 
-Version = Tuple[int, ...]
+Version = t.Tuple[int, ...]
 
 
 FORMATS_FILE = "default.d/00-dbfleet-rollback.ini"
@@ -85,7 +85,7 @@ def release(text):
 
 
 def formats_path(etc, layout):
-    # type: (str, Any) -> str
+    # type: (str, t.Any) -> str
     """Return the path of the file that keeps the former formats."""
     path = os.path.join(etc, FORMATS_FILE)
     if not layout.is_mounted(path):  # an image's default.d ends with the container
@@ -100,7 +100,7 @@ def backup_directory(state_dir, source, target):
 
 
 def rollback_versions(state_dir):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the versions that the node's backups can restore."""
     versions = []
     for name in run_state.backups(os.path.join(state_dir, "backup")):
@@ -141,7 +141,7 @@ class OwnSettings(object):
         return any(line.key for line in ini.scan(live_file.read(self.formats_file)))
 
     def needs_formats(self, source, version, members=()):
-        # type: (str, str, Iterable[str]) -> bool
+        # type: (str, str, t.Iterable[str]) -> bool
         """Return whether the former formats must be set when a node that ran source starts version.
 
         members has the versions of the cluster's members.
@@ -156,7 +156,7 @@ class OwnSettings(object):
         return any(not READS_BOTH.applies_to(release(reader)) for reader in readers)
 
     def planned(self, with_formats):
-        # type: (bool) -> List[str]
+        # type: (bool) -> list[str]
         """Return the ini files, without default.ini and the flag, as the next version will find them."""
         texts = []
         if with_formats:
@@ -166,7 +166,7 @@ class OwnSettings(object):
         return texts
 
     def prepare(self, source, version, members, apply, in_maintenance=True):
-        # type: (str, str, Iterable[str], bool, bool) -> List[str]
+        # type: (str, str, t.Iterable[str], bool, bool) -> list[str]
         """Make version start with files that it can read, in maintenance mode or not. Return the changed paths."""
         changed = self._set_formats(self.needs_formats(source, version, members), source, apply)
         last_path = self._paths[-1] if self._paths else os.path.join(self._etc, "local.ini")
@@ -182,7 +182,7 @@ class OwnSettings(object):
         return changed
 
     def settle(self, version, apply):
-        # type: (str, bool) -> List[str]
+        # type: (str, bool) -> list[str]
         """Let a node that serves with version restart in service. Return the changed paths."""
         keeps_formats = self.has_formats() and READS_BOTH.applies_to(release(version))
         changed = self._set_formats(keeps_formats, version, apply)
@@ -192,7 +192,7 @@ class OwnSettings(object):
         return changed
 
     def _restore_flag(self, apply):
-        # type: (bool) -> List[str]
+        # type: (bool) -> list[str]
         """Remove our maintenance flag from the files. Return the changed paths."""
         record = store.read_json(self._record_path)
         changed = []
@@ -202,7 +202,7 @@ class OwnSettings(object):
         return changed
 
     def preserved(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the files and directories that no package may change."""
         paths = []
         for name in sorted(os.listdir(self._etc)):
@@ -235,7 +235,7 @@ class OwnSettings(object):
         return FORMATS_TEXT
 
     def _set_formats(self, is_wanted, running, apply):
-        # type: (bool, str, bool) -> List[str]
+        # type: (bool, str, bool) -> list[str]
         """Write, empty or remove the formats file under a running version. Return the changed paths."""
         if is_wanted == self._has_formats_file():
             return []
@@ -249,7 +249,7 @@ class OwnSettings(object):
         return [self.formats_file]
 
     def _edit(self, path, change, apply):
-        # type: (str, Callable[[str], str], bool) -> List[str]
+        # type: (str, t.Callable[[str], str], bool) -> list[str]
         """Change a file, and return the changed paths. Fail, even without apply, if other keys would change."""
         before = live_file.read(path)
         after = change(before)
@@ -284,7 +284,7 @@ def _readable(text, version):
 
 
 def _administrators_with_new_sha1_prefix(text):
-    # type: (str) -> List[Tuple[str, str]]
+    # type: (str) -> list[tuple[str, str]]
     names = []
     for line in ini.scan(text):
         if line.section == "admins" and line.key and line.value.startswith(NEW_SHA1_PREFIX):
@@ -305,7 +305,7 @@ def _unmarked(text):
 
 
 def _settled(text, former):
-    # type: (str, Optional[Dict[str, Any]]) -> str
+    # type: (str, t.Optional[dict[str, t.Any]]) -> str
     """Return a file without our flag, given its record, if it has one.
 
     That is the recorded text. If another line has changed, only the flag is restored, and a section that was added for
@@ -327,7 +327,7 @@ def _settled(text, former):
 
 
 def _lines_apart_from_flag(text):
-    # type: (str) -> List[Tuple[str, str]]
+    # type: (str) -> list[tuple[str, str]]
     """Return section and text of each line that setting the flag leaves alone."""
     lines = []
     for line in ini.scan(text):

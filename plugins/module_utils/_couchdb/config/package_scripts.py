@@ -19,8 +19,8 @@ import glob
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._release import canonical
-from ..._typing import Any, Callable, List, Tuple  # noqa: F401
 from . import live_file
 
 SCRIPTS = ("config", "postinst")
@@ -77,7 +77,7 @@ FAULTS = (
 
 
 def of_node(package, state_dir, version, run):
-    # type: (str, str, str, Callable[[List[str]], Any]) -> List[str]
+    # type: (str, str, str, t.Callable[[list[str]], t.Any]) -> list[str]
     """Return the texts of the scripts of the installed package, and of a staged package of the version."""
     # An automatic rollback runs those of the installed package.
     texts = [live_file.read("/var/lib/dpkg/info/{0}.{1}".format(package, name)) for name in SCRIPTS]
@@ -89,7 +89,7 @@ def of_node(package, state_dir, version, run):
 
 
 def failures(etc, scripts):
-    # type: (str, List[str]) -> List[Tuple[str, Fault]]
+    # type: (str, list[str]) -> list[tuple[str, Fault]]
     """Return each file that makes one of the scripts fail, with the fault."""
     failing = []
     for fault in FAULTS:
@@ -99,7 +99,7 @@ def failures(etc, scripts):
 
 
 def _triggering_files(etc, fault):
-    # type: (str, Fault) -> List[str]
+    # type: (str, Fault) -> list[str]
     paths = []
     for pattern in fault.files:
         for path in sorted(glob.glob(os.path.join(etc, pattern))):

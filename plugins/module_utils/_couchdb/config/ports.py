@@ -17,11 +17,11 @@ __metaclass__ = type
 import collections
 import socket
 
+from ... import _annotations as t
 from ..._service.listeners import name_of
-from ..._typing import Dict, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY, PROMETHEUS
 
-Settings = Dict[Tuple[str, str], str]
+Settings = t.Dict[t.Tuple[str, str], str]
 
 WILDCARDS = ("any", "0.0.0.0", "::")
 TLS_FILES = ("cert_file", "key_file", "cacert_file")
@@ -40,7 +40,7 @@ Server = collections.namedtuple("Server", ["port_name", "address"])
 
 
 def tls_port(settings):
-    # type: (Settings) -> Optional[str]
+    # type: (Settings) -> t.Optional[str]
     """Return the name of the TLS port, or None if TLS is off."""
     is_enabled = settings.get(("ssl", "enable")) == "true"
     has_daemon = settings.get(("daemons", "httpsd")) == "{chttpd, start_link, [https]}"
@@ -50,7 +50,7 @@ def tls_port(settings):
 
 
 def at_next_start(listening, settings, version, erlang):
-    # type: (Dict[str, str], Settings, Tuple[int, ...], Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str], Settings, tuple[int, ...], dict[str, str]) -> dict[str, str]
     """Return the listeners, given the current ones. erlang: the arguments and variables of the Erlang runtime."""
     configured = _configured(settings, version)
     opens_new_port = any(address != OFF and name not in listening for name, address in configured.items())
@@ -68,7 +68,7 @@ def at_next_start(listening, settings, version, erlang):
 
 
 def _configured(settings, version):
-    # type: (Settings, Tuple[int, ...]) -> Dict[str, str]
+    # type: (Settings, tuple[int, ...]) -> dict[str, str]
     """Return the address of each server's port, or OFF."""
 
     def server(section, default_port, is_on, address_section):
@@ -97,7 +97,7 @@ def _configured(settings, version):
 
 
 def _may_be_http(name, erlang):
-    # type: (str, Dict[str, str]) -> bool
+    # type: (str, dict[str, str]) -> bool
     """Return whether a listener has a port number that is neither for Erlang's distribution nor for epmd."""
     port = name.rpartition(" ")[2]
     if not port.isdigit():
@@ -108,7 +108,7 @@ def _may_be_http(name, erlang):
 
 
 def _is_distribution_port(port, erlang):
-    # type: (int, Dict[str, str]) -> bool
+    # type: (int, dict[str, str]) -> bool
     lowest = erlang.get("vm.args -kernel inet_dist_listen_min", "")
     highest = erlang.get("vm.args -kernel inet_dist_listen_max", "")
     if not lowest.isdigit():

@@ -23,14 +23,14 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
+from ... import _annotations as t
 from ..._version_rules.couchdb import READS_BOTH
 from . import config, ini, live_file
 from .own_settings import NEW_SHA1_PREFIX, OLD_SHA1_PREFIX
 
-Name = Tuple[str, str]
-Settings = Dict[Name, str]
-Changes = Dict[Name, Optional[str]]
+Name = t.Tuple[str, str]
+Settings = t.Dict[Name, str]
+Changes = t.Dict[Name, t.Optional[str]]
 
 ADMINS = "admins"
 LOGIN_REQUIRED = ("chttpd", "require_valid_user_except_for_up")
@@ -59,7 +59,7 @@ EMPTY_SECTION = re.compile(r"^\[(couchdb|cloudant|chttpd)\]\s*\n(?=\[|\Z)", re.M
 
 
 def flattened(sections):
-    # type: (Dict[str, Dict[str, Any]]) -> Settings
+    # type: (dict[str, dict[str, t.Any]]) -> Settings
     """Return the settings in a response of /_config."""
     settings = {}
     for section, values in sections.items():
@@ -103,7 +103,7 @@ def _hashed(password):
 
 
 def of_peers(peers, version):
-    # type: (List[Settings], Tuple[int, ...]) -> Settings
+    # type: (list[Settings], tuple[int, ...]) -> Settings
     """Return the shared settings for a member: what most peers have, or else the first."""
     names = {name for settings in peers for name in settings}
     chosen = {}
@@ -118,7 +118,7 @@ def of_peers(peers, version):
 
 
 def admins_with_new_hash(settings):
-    # type: (Settings) -> List[str]
+    # type: (Settings) -> list[str]
     """Return the administrators whose hash a version before 3.4 would take for their password."""
     hashes = {key: value for (section, key), value in settings.items() if section == ADMINS}
     tagged = [admin for admin, value in hashes.items() if value.startswith(("-pbkdf2:", "-simple+pbkdf2"))]
@@ -133,7 +133,7 @@ def changes_to(wanted, settings):
 
 
 def other_differences(peers, own):
-    # type: (List[Settings], Settings) -> List[Name]
+    # type: (list[Settings], Settings) -> list[Name]
     """Return the further settings in which the peers agree, and a member differs."""
     differing = []
     for name in sorted(set(own) | set(peers[0])):
@@ -144,10 +144,10 @@ def other_differences(peers, own):
 
 
 def write(paths, changes):
-    # type: (List[str], Changes) -> None
+    # type: (list[str], Changes) -> None
     """Apply changes to ini files, given in the order of their precedence. None removes a setting."""
     texts = {path: live_file.read(path) for path in paths}
-    by_file = {path: {} for path in paths}  # type: Dict[str, Changes]
+    by_file = {path: {} for path in paths}  # type: dict[str, Changes]
     for name, value in changes.items():
         holders = [path for path in paths if ini.values(texts[path], name)]
         if value is not None and not holders:
@@ -160,7 +160,7 @@ def write(paths, changes):
 
 
 def _file_for(name, paths, texts):
-    # type: (Name, List[str], Dict[str, str]) -> str
+    # type: (Name, list[str], dict[str, str]) -> str
     """Return the file for a new setting. The one with the administrators is fit for secrets."""
     if name in FLAGS:
         return paths[-1]  # where CouchDB itself writes the flag

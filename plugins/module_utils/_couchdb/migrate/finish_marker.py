@@ -20,8 +20,8 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..api.api import url_path
 from ..api.client import Client  # noqa: F401
 from ..api.names import FINISH_MARKER
@@ -33,7 +33,7 @@ FORCE = {"type": "bool", "default": False}
 
 
 def read(client, database):
-    # type: (Client, str) -> Optional[Dict[str, Any]]
+    # type: (Client, str) -> t.Optional[dict[str, t.Any]]
     """Return a database's marker, or None."""
     document = client.document(database, FINISH_MARKER)
     if not document:
@@ -42,7 +42,7 @@ def read(client, database):
 
 
 def source_ids(urls, uuid, database):
-    # type: (List[str], Optional[str], str) -> List[int]
+    # type: (list[str], t.Optional[str], str) -> list[int]
     """Return the hashes by which a marker names a source database. CouchDB 2.0 to 2.2 report no uuid."""
     servers = set(urls)
     if uuid:
@@ -51,7 +51,7 @@ def source_ids(urls, uuid, database):
 
 
 def names_source(marker, ids):
-    # type: (Optional[Dict[str, Any]], List[int]) -> bool
+    # type: (t.Optional[dict[str, t.Any]], list[int]) -> bool
     """Return whether a marker exists, and is about the source with these ids."""
     if not marker:
         return False
@@ -59,7 +59,7 @@ def names_source(marker, ids):
 
 
 def write(source, target, databases, former_urls, source_seq, check_mode):
-    # type: (Client, Client, DatabaseNames, List[str], Any, bool) -> bool
+    # type: (Client, Client, DatabaseNames, list[str], t.Any, bool) -> bool
     """Mark the target database if it exists, and return whether that changes it."""
     ids = source_ids([source.url] + former_urls, source.welcome().get("uuid"), databases.source)
     marker = {"sources": ids, "source_seq": source_seq}

@@ -8,8 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY
 from ..api import pair, users
 from ..api.api import url_path
@@ -42,7 +42,7 @@ AUTHENTICATION_DB = "chttpd_auth/authentication_db"
 
 
 def read(params, connect):
-    # type: (Dict[str, Any], pair.Connect) -> Dict[str, Any]
+    # type: (dict[str, t.Any], pair.Connect) -> dict[str, t.Any]
     """Return the result of couchdb_info."""
     client = connect(params)
     welcome = client.welcome()
@@ -96,7 +96,7 @@ def read(params, connect):
 
 
 def _document_count(info):
-    # type: (Dict[str, Any]) -> int
+    # type: (dict[str, t.Any]) -> int
     """Return the number of a database's documents, including the deleted ones."""
     return info["doc_count"] + info["doc_del_count"]
 
@@ -108,7 +108,7 @@ def _has_exemption(client, database):
 
 
 def _replications(client, databases):
-    # type: (Client, List[str]) -> List[str]
+    # type: (Client, list[str]) -> list[str]
     """Return the ids of the replication documents. Outside _replicator, they begin with the database's name."""
     jobs = []
     for database in databases:
@@ -118,7 +118,7 @@ def _replications(client, databases):
 
 
 def _instance(client):
-    # type: (Client) -> Optional[str]
+    # type: (Client) -> t.Optional[str]
     """Return a text that identifies the running cluster, or None before 3.0."""
     if not NODE_PROXY.applies_to(client.api()):
         return None
@@ -129,11 +129,11 @@ def _instance(client):
 
 
 def _details_by_name(params, connect, names, infos):
-    # type: (Dict[str, Any], pair.Connect, List[str], Dict[str, Any]) -> Dict[str, Dict[str, Any]]
+    # type: (dict[str, t.Any], pair.Connect, list[str], dict[str, t.Any]) -> dict[str, dict[str, t.Any]]
     """Return the details of databases, without those that were deleted meanwhile."""
 
     def read_details(options, _report):
-        # type: (Dict[str, Any], pair.Report) -> Dict[str, Any]
+        # type: (dict[str, t.Any], pair.Report) -> dict[str, t.Any]
         database = options["database"]
         return _details(connect(options), database, infos[database], options["since"].get(database))
 
@@ -142,7 +142,7 @@ def _details_by_name(params, connect, names, infos):
 
 
 def _details(client, database, info, since):
-    # type: (Client, str, Dict[str, Any], Any) -> Dict[str, Any]
+    # type: (Client, str, dict[str, t.Any], t.Any) -> dict[str, t.Any]
     """Return the details of a database, or {} if it was deleted meanwhile. since is a sequence of it, or None."""
     try:
         metadata = Metadata(client, database, info)
@@ -168,7 +168,7 @@ def _details(client, database, info, since):
 
 
 def _was_written(client, database, info, since):
-    # type: (Client, str, Dict[str, Any], Any) -> bool
+    # type: (Client, str, dict[str, t.Any], t.Any) -> bool
     """Return whether a database has changed after a sequence. Without a sequence, return False."""
     if since is None or since == info["update_seq"]:
         return False
@@ -184,14 +184,14 @@ def _was_written(client, database, info, since):
 
 
 def _search_features(designs):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """Return the features that the search indexes of design documents need: search, nouveau, or both."""
     endpoints = {index.endpoint for index in indexes(designs, partitioned=False).values()}
     return sorted(endpoint[len("_") :] for endpoint in endpoints if endpoint != VIEW)
 
 
 def _is_empty(database, info, designs):
-    # type: (str, Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (str, dict[str, t.Any], dict[str, t.Any]) -> bool
     """Return whether a database has no documents, not even deleted ones. In _users, the server's own does not count."""
     if database == USERS and AUTH_DESIGN in designs:
         return _document_count(info) <= 1
@@ -210,7 +210,7 @@ def _index_bytes(client, database, design):
 
 
 def _live_bytes(info):
-    # type: (Dict[str, Any]) -> int
+    # type: (dict[str, t.Any]) -> int
     """Return the live bytes of one replica, from the best figure in the info of a database or an index."""
     sizes = info.get("sizes") or {}
     for size in (sizes.get("active"), info.get("data_size"), info.get("disk_size")):

@@ -18,8 +18,8 @@ __metaclass__ = type
 
 import itertools
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
-from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
 from ..._version_rules.couchdb import LOCKED_USERS_SECURITY, PARTITIONS
 from ..api import pair
 from ..api.api import url_path
@@ -43,11 +43,11 @@ BATCH = 100
 
 
 def copy(params, connect, check_mode):
-    # type: (Dict[str, Any], pair.Connect, bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], pair.Connect, bool) -> dict[str, t.Any]
     """Return the result of couchdb_metadata."""
 
     def copy_database(options, _report):
-        # type: (Dict[str, Any], pair.Report) -> Dict[str, Any]
+        # type: (dict[str, t.Any], pair.Report) -> dict[str, t.Any]
         baseline = options["baselines"].get(options["database"])
         source = connect(options["source"])
         target = connect(options["target"])
@@ -74,7 +74,7 @@ def create_target(source, target, databases, check_mode):
 
 
 def _can_match_partitioning(source_info, target, target_info):
-    # type: (Dict[str, Any], Client, Optional[Dict[str, Any]]) -> bool
+    # type: (dict[str, t.Any], Client, t.Optional[dict[str, t.Any]]) -> bool
     """Return whether the target database is partitioned like the source or, if it is missing, can be created so."""
     if target_info:
         return is_partitioned(target_info) == is_partitioned(source_info)
@@ -84,7 +84,7 @@ def _can_match_partitioning(source_info, target, target_info):
 
 
 def _create_like_source(source, target, databases, source_info):
-    # type: (Client, Client, pair.DatabaseNames, Dict[str, Any]) -> None
+    # type: (Client, Client, pair.DatabaseNames, dict[str, t.Any]) -> None
     """Create the target database with the source's partitioning, number of shards and limits, and read them back."""
     source_layout = layout(source_info)
     options = []
@@ -109,7 +109,7 @@ def _create_like_source(source, target, databases, source_info):
 
 
 def not_stored(target, database, names, remedy="check the target's log"):
-    # type: (Client, str, List[str], str) -> FleetError
+    # type: (Client, str, list[str], str) -> FleetError
     """Return the error for what the target acknowledged, and does not return when it is read back."""
     problem = "{0} does not return what was written to it: {1}".format(target.address(database), name_list(names))
     return FleetError(problem, remedy=remedy + ", and run again", reason="server")
@@ -122,7 +122,7 @@ class MetadataCopy(object):
     """
 
     def __init__(self, source, target, databases, baseline):
-        # type: (Client, Client, pair.DatabaseNames, Optional[Dict[str, Any]]) -> None
+        # type: (Client, Client, pair.DatabaseNames, t.Optional[dict[str, t.Any]]) -> None
         self._source = source
         self._target = target
         self._databases = databases
@@ -133,7 +133,7 @@ class MetadataCopy(object):
         self._in_target = Metadata(target, databases.target)
 
     def run(self, check_mode, force):
-        # type: (bool, bool) -> Dict[str, Any]
+        # type: (bool, bool) -> dict[str, t.Any]
         """Copy what differs and may be overwritten. Return the limits, the number of _local documents, and security."""
         limits = self._limits_to_copy()
         local_ids = self._local_ids_to_copy()
@@ -151,7 +151,7 @@ class MetadataCopy(object):
         }
 
     def _limits_to_copy(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         differing = differing_properties(self._in_source.properties, self._in_target.properties)
         changed_in_target = differing_properties(self._baseline.get("properties", {}), self._in_target.properties)
         return [name for name in differing if name not in changed_in_target and name != "partitioned"]
@@ -167,7 +167,7 @@ class MetadataCopy(object):
         return True
 
     def _local_ids_to_copy(self):
-        # type: () -> Set[str]
+        # type: () -> set[str]
         source_hashes = self._in_source.local or {}
         target_hashes = self._in_target.local or {}
         # The baseline has one hash of all _local documents, so it does not show which of them changed.
@@ -181,14 +181,14 @@ class MetadataCopy(object):
         return set()
 
     def _write(self, copies_security, limits, local_ids):
-        # type: (bool, List[str], Set[str]) -> None
+        # type: (bool, list[str], set[str]) -> None
         """Write to the target, and fail unless it then returns what was written."""
         database = self._databases.target
         if copies_security:
             self._target.set_security(database, self._in_source.security)
         for limit in limits:
             self._target.request("PUT", url_path(database, limit), self._in_source.properties[limit])
-        changed_ids = set()  # type: Set[str]
+        changed_ids = set()  # type: set[str]
         if local_ids:
             changed_ids = self._write_local_documents(local_ids)
         if not (copies_security or limits or changed_ids):
@@ -198,9 +198,9 @@ class MetadataCopy(object):
             raise not_stored(self._target, database, lost)
 
     def _write_local_documents(self, local_ids):
-        # type: (Set[str]) -> Set[str]
+        # type: (set[str]) -> set[str]
         """Copy _local documents, and return the ids of those that changed the target."""
-        changed_ids = set()  # type: Set[str]
+        changed_ids = set()  # type: set[str]
         earlier_hashes = self._in_target.local or {}
         documents = (body for body in local_documents(self._source, self._databases.source) if body["_id"] in local_ids)
         while True:
@@ -212,7 +212,7 @@ class MetadataCopy(object):
             changed_ids.update(body["_id"] for body in batch if hashed(body) != earlier_hashes.get(body["_id"]))
 
     def _lost_writes(self, has_copied_security, limits, local_ids):
-        # type: (bool, List[str], Set[str]) -> List[str]
+        # type: (bool, list[str], set[str]) -> list[str]
         """Return the names of what was written, and what the target does not return."""
         stored = Metadata(self._target, self._databases.target)
         lost = [limit for limit in limits if stored.properties[limit] != self._in_source.properties[limit]]

@@ -23,10 +23,10 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list
 from ..._host.job import monotonic
 from ..._text import plural
-from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import CUMULATIVE_STATS, TARGET_CREATION_TIME
 from ..api import long_ids, pair, users
 from ..api.api import url_path
@@ -54,7 +54,7 @@ from .replication_jobs import (
     state_name,
 )
 
-Result = Dict[str, Any]
+Result = t.Dict[str, t.Any]
 """What couchdb_replication returns for one database."""
 
 SPEC = pair.spec(
@@ -94,12 +94,12 @@ PAUSE_GROWTH = 1.5
 
 
 def replicate(params, connect, check_mode, clock=monotonic, sleep=time.sleep, report=pair.silent):
-    # type: (Dict[str, Any], pair.Connect, bool, pair.Clock, pair.Sleep, pair.Report) -> Dict[str, Any]
+    # type: (dict[str, t.Any], pair.Connect, bool, pair.Clock, pair.Sleep, pair.Report) -> dict[str, t.Any]
     """Return the result of couchdb_replication."""
     job_list = JobList()
 
     def replicate_database(options, report):
-        # type: (Dict[str, Any], pair.Report) -> Result
+        # type: (dict[str, t.Any], pair.Report) -> Result
         if options["state"] == "completed" and options["continuous"]:
             problem = "A continuous job is never completed"
             raise FleetError(problem, "continuous=false", "use state=present", reason="job")
@@ -164,7 +164,7 @@ class Replication(object):
     """The job for one database."""
 
     def __init__(self, source, target, params, job_list):
-        # type: (Client, Client, Dict[str, Any], JobList) -> None
+        # type: (Client, Client, dict[str, t.Any], JobList) -> None
         self._source = source
         self._target = target
         self._databases = pair.databases(params)
@@ -246,7 +246,7 @@ class Replication(object):
         return dict(self._run_exempted(poller, report, is_first_job=not document), changed=True)
 
     def _is_worth_awaiting(self, document, job):
-        # type: (Optional[Document], Job) -> bool
+        # type: (t.Optional[Document], Job) -> bool
         """Return whether an existing job is healthy, and defined as it is wanted."""
         if job["state"] not in HEALTHY:
             return False
@@ -299,7 +299,7 @@ class Replication(object):
         return validation.restore(self._target, self._databases.target, may_purge, check_mode)
 
     def _find(self):
-        # type: () -> Tuple[Optional[Document], Optional[Job]]
+        # type: () -> tuple[t.Optional[Document], t.Optional[Job]]
         """Return our document and its job. Without our document, the job is another user's equivalent one, or None."""
         document = self._target.document(REPLICATOR, self._wanted["_id"])
         if not document:
@@ -364,7 +364,7 @@ class Replication(object):
         return FleetError(problem, remedy=remedy + ". The next call resumes the job", reason="job")
 
     def _unreadable_documents(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         try:
             return unreadable.find(self._source, self._target, self._databases)
         except FleetError:  # a failed search must not hide the job's own error
@@ -464,7 +464,7 @@ class Replication(object):
         return status
 
     def _pending_changes(self, info):
-        # type: (Dict[str, Any]) -> Optional[int]
+        # type: (dict[str, t.Any]) -> t.Optional[int]
         """Return how many documents of the source changed after a job's sequence, or None if that is unknown."""
         since = info.get("through_seq") or info.get("checkpointed_source_seq")
         if since is None:

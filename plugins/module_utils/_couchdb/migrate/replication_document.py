@@ -12,19 +12,19 @@ import base64
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ..._typing import Any, Dict
+from ... import _annotations as t
 from ..api import pair
 from ..api.client import Client  # noqa: F401
 from ..api.names import document_name
 
-Document = Dict[str, Any]
+Document = t.Dict[str, t.Any]
 
 REFUSED_BEFORE = "refused_before"
 """The member of our document that stores how many documents the target had rejected before this job."""
 
 
 def wanted(source, target, params):
-    # type: (Client, Client, Dict[str, Any]) -> Document
+    # type: (Client, Client, dict[str, t.Any]) -> Document
     """Return the document for the parameters of couchdb_replication."""
     databases = pair.databases(params)
     document = {
@@ -42,7 +42,7 @@ def wanted(source, target, params):
 
 
 def _endpoint(url, server):
-    # type: (str, Dict[str, Any]) -> Dict[str, Any]
+    # type: (str, dict[str, t.Any]) -> dict[str, t.Any]
     """Return the source or target of a document, with the credentials in a server's options."""
     if not server["username"]:
         return {"url": url}
@@ -64,7 +64,7 @@ def definition(document):
 
 
 def meaning(document):
-    # type: (Document) -> Dict[str, Any]
+    # type: (Document) -> dict[str, t.Any]
     """Return what a document copies, from where and to where. That leaves out the credentials in its headers."""
     members = {name: document.get(name) for name in ("continuous", "since_seq", "filter", "selector", "doc_ids")}
     for side in ("source", "target"):

@@ -10,13 +10,13 @@ __metaclass__ = type
 
 from threading import Lock
 
+from ... import _annotations as t
 from ..._stdlib import unquote
-from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import SCHEDULER
 from ..api.client import Client  # noqa: F401
 from ..compare.metadata import sequence_number
 
-Job = Dict[str, Any]
+Job = t.Dict[str, t.Any]
 """A job as /_scheduler/docs shows it. It has at least doc_id and state."""
 
 STATE_NAMES = {None: "initializing", "triggered": "running"}
@@ -28,7 +28,7 @@ COUNTS = ("docs_read", "docs_written", "doc_write_failures")
 
 
 def job_of(target, document):
-    # type: (Client, Dict[str, Any]) -> Job
+    # type: (Client, dict[str, t.Any]) -> Job
     """Return the job of a replication document: from the scheduler, or before 2.1 from the document itself."""
     name = document["_id"]
     if not SCHEDULER.applies_to(target.api()):
@@ -44,7 +44,7 @@ def job_of(target, document):
 
 
 def info_of(job):
-    # type: (Job) -> Any
+    # type: (Job) -> t.Any
     """Return a job's counters, sequences and error, or {} if it has none."""
     return job.get("info") or {}
 
@@ -70,11 +70,11 @@ class JobList(object):
 
     def __init__(self):
         # type: () -> None
-        self._jobs = None  # type: Optional[List[Job]]
+        self._jobs = None  # type: t.Optional[list[Job]]
         self._lock = Lock()
 
     def equivalent_job(self, target, document):
-        # type: (Client, Dict[str, Any]) -> Optional[Job]
+        # type: (Client, dict[str, t.Any]) -> t.Optional[Job]
         """Return an active job that does what a replication document asks for, or None."""
         if not SCHEDULER.applies_to(target.api()):
             return None
@@ -84,7 +84,7 @@ class JobList(object):
         return None
 
     def _all_jobs(self, target):
-        # type: (Client) -> List[Job]
+        # type: (Client) -> list[Job]
         with self._lock:
             if self._jobs is None:
                 self._jobs = list(target.replications().values())
@@ -92,7 +92,7 @@ class JobList(object):
 
 
 def _is_equivalent(job, document):
-    # type: (Job, Dict[str, Any]) -> bool
+    # type: (Job, dict[str, t.Any]) -> bool
     for side in ("source", "target"):
         if _normalized(job[side]) != _normalized(document[side]["url"]):
             return False

@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Dict  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api import pair
 from ..compare.metadata import effective_security
 from . import finish_marker
@@ -18,13 +18,13 @@ SPEC = pair.spec(parallel=10, force=finish_marker.FORCE)
 
 
 def copy(params, connect, check_mode):
-    # type: (Dict[str, Any], pair.Connect, bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], pair.Connect, bool) -> dict[str, t.Any]
     """Return the result of couchdb_security."""
     return pair.for_each(params, lambda options, _report: _copy_for_database(options, connect, check_mode))
 
 
 def _copy_for_database(params, connect, check_mode):
-    # type: (Dict[str, Any], pair.Connect, bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], pair.Connect, bool) -> dict[str, t.Any]
     source = connect(params["source"])
     target = connect(params["target"])
     databases = pair.databases(params)

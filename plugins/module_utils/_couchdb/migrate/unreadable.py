@@ -10,8 +10,8 @@ __metaclass__ = type
 
 import itertools
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Iterator, List, Tuple  # noqa: F401
 from ..api.api import url_value
 from ..api.changes import follow
 from ..api.client import Client  # noqa: F401
@@ -25,7 +25,7 @@ SHOWN = 5
 
 
 def find(source, target, databases):
-    # type: (Client, Client, DatabaseNames) -> List[str]
+    # type: (Client, Client, DatabaseNames) -> list[str]
     """Return the first ids that the target lacks, and of which the source cannot read a revision or an attachment."""
     unreadable = []
     for name, leaves in itertools.islice(_lacking_documents(source, target, databases), SEARCHED):
@@ -38,7 +38,7 @@ def find(source, target, databases):
 
 
 def _lacking_documents(source, target, databases):
-    # type: (Client, Client, DatabaseNames) -> Iterator[Tuple[str, List[str]]]
+    # type: (Client, Client, DatabaseNames) -> t.Iterator[tuple[str, list[str]]]
     """Yield the id and the leaf revisions of each document of which the target lacks one, except for long ids."""
     for rows, _sequence in follow(source, databases.source, since=0, retries=RETRIES):
         leaves = {}

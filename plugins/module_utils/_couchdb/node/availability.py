@@ -20,8 +20,8 @@ __metaclass__ = type
 
 import collections
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list, problem_of
-from ..._typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401
 from .flag import VALUES
 from .node import KEY, SECTIONS
 from .observer import FLAGGED_STATUSES, FLAGGED_VALUES, STATUS
@@ -43,16 +43,16 @@ class Availability(object):
     """
 
     def __init__(self, client, quick_client, name, clock):
-        # type: (Any, Any, str, Callable[[], float]) -> None
+        # type: (t.Any, t.Any, str, t.Callable[[], float]) -> None
         self._clock = clock
         self._client = client
         self._quick_client = quick_client
         self._name = name
-        self._shard_maps = None  # type: Optional[Dict[str, Dict[str, List[str]]]]
-        self._gaps = []  # type: List[str]
+        self._shard_maps = None  # type: t.Optional[dict[str, dict[str, list[str]]]]
+        self._gaps = []  # type: list[str]
 
     def read_shard_maps(self):
-        # type: () -> Dict[str, Dict[str, List[str]]]
+        # type: () -> dict[str, dict[str, list[str]]]
         """Return the nodes by database and range. They are read once."""
         if self._shard_maps is None:
             deadline = self._clock() + TIMEOUT
@@ -81,7 +81,7 @@ class Availability(object):
             )
 
     def require_no_outage(self, state, former_status, section):
-        # type: (str, Optional[str], Optional[str]) -> None
+        # type: (str, t.Optional[str], t.Optional[str]) -> None
         """Fail if clients lose their service because the member changes from a status of /_up to a state."""
         leaves_balancers = state != "disabled" and former_status not in FLAGGED_STATUSES
         stops_serving = state == "enabled" and former_status != STATUS["enabled"]
@@ -104,7 +104,7 @@ class Availability(object):
         raise FleetError(outage, remedy=remedy + OR_FORCE, reason="outage")
 
     def _read_others(self, client, section):
-        # type: (Any, str) -> Others
+        # type: (t.Any, str) -> Others
         membership = client.membership()
         others = Others(set(membership["cluster_nodes"]) - {self._name}, {}, [])
         for name in sorted(others.names.intersection(membership["all_nodes"])):
@@ -120,7 +120,7 @@ class Availability(object):
         return others
 
     def warnings(self, state, section, has_peers):
-        # type: (str, Optional[str], bool) -> List[str]
+        # type: (str, t.Optional[str], bool) -> list[str]
         """Return the warnings for a state of the member. section: where its flag takes effect."""
         if state == "disabled":
             return []
@@ -172,7 +172,7 @@ class Availability(object):
         return text
 
     def _unavailable_databases(self, serving):
-        # type: (Set[str]) -> List[str]
+        # type: (set[str]) -> list[str]
         """Return the member's databases of which the serving members lack a part."""
         databases = []
         for database, nodes_by_range in sorted(self.read_shard_maps().items()):
@@ -184,14 +184,14 @@ class Availability(object):
 
 
 def _absent(others):
-    # type: (Others) -> Set[str]
+    # type: (Others) -> set[str]
     """Return the other members that are down, frozen or in maintenance mode."""
     serving = {name for name, flag in others.flags.items() if flag != VALUES["enabled"]}
     return set(others.names) - serving
 
 
 def _form_a_ring(ranges):
-    # type: (List[str]) -> bool
+    # type: (list[str]) -> bool
     """Return whether ranges such as 00000000-7fffffff cover all ids. Members may have split theirs differently."""
     starts = {0}
     for bounds in sorted(ranges):

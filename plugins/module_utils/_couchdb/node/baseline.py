@@ -22,13 +22,13 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
+from ... import _annotations as t
 from ..._host.files import remove_entry, replacing
 from ..._host.store import make_dir, native, read_json, write_json
-from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Set  # noqa: F401
 from ..compare.view_samples import ViewSampler
 from .sole_shards import SoleShards
 
-Json = Dict[str, Any]
+Json = t.Dict[str, t.Any]
 
 
 class NoSamples(Exception):
@@ -47,7 +47,7 @@ class Baseline(object):
     """
 
     def __init__(self, client, params, shard_client=None):
-        # type: (Any, Json, Any) -> None
+        # type: (t.Any, Json, t.Any) -> None
         """shard_client replaces the client for the state of the shards, which is cheap to read, unlike a view."""
         self._client = client
         self._shard_client = shard_client or client
@@ -127,7 +127,7 @@ class Baseline(object):
             not_compared.append("the unreplicated shards, because their baseline is missing or damaged")
 
         view_count = 0
-        notes = []  # type: List[str]
+        notes = []  # type: list[str]
         if self._params["views"]:
             sampler = self._sampler(now)
             sampler.remove_leftovers()
@@ -149,9 +149,9 @@ class Baseline(object):
         }
 
     def _differences(self, before, now):
-        # type: (Json, Json) -> List[Dict[str, str]]
+        # type: (Json, Json) -> list[dict[str, str]]
         """Compare two recordings. If a shard is missing, query the shard map for what clients have deleted or moved."""
-        remapped = set()  # type: Set[str]
+        remapped = set()  # type: set[str]
         if _is_same_map(before, now):
             missing_shards = set(before["shards"]) - set(now["shards"])
             if missing_shards:
@@ -165,7 +165,7 @@ class Baseline(object):
         return native(recording)  # the same string type as in a saved recording, also on Python 2
 
     def _samples(self):
-        # type: () -> Iterator[Json]
+        # type: () -> t.Iterator[Json]
         """Yield the recorded samples. Raise NoSamples unless the file has them all."""
         count = 0
         try:
@@ -193,7 +193,7 @@ class Baseline(object):
         return ViewSampler(self._client, node, shards_by_database)
 
     def _save_samples(self, samples):
-        # type: (Iterable[Json]) -> int
+        # type: (t.Iterable[Json]) -> int
         """Write the samples, and return their number."""
         count = 0
         with replacing(self._views_file, ".new") as target:
@@ -219,12 +219,12 @@ def _needs_baseline(recording):
 
 
 def shard_differences(before, now, remapped=()):
-    # type: (Json, Json, Iterable[str]) -> List[Dict[str, str]]
+    # type: (Json, Json, t.Iterable[str]) -> list[dict[str, str]]
     """Return the losses in unreplicated shards between two recordings.
 
     Clients may have written and purged, and deleted or moved the databases in remapped.
     """
-    removed_by_clients = set()  # type: Set[str]
+    removed_by_clients = set()  # type: set[str]
     for database in remapped:
         removed_by_clients.update(_shard_names(before, database) - _shard_names(now, database))
     differences = []
@@ -249,7 +249,7 @@ def _is_same_map(before, now):
 
 
 def _shard_names(recording, database):
-    # type: (Json, str) -> Set[str]
+    # type: (Json, str) -> set[str]
     return {shard for shard, _nodes in recording["maps"].get(database, {}).values()}
 
 
@@ -263,7 +263,7 @@ def _has_lost_security(old, new):
 
 
 def _describe_loss(old, new):
-    # type: (Json, Optional[Json]) -> Optional[str]
+    # type: (Json, t.Optional[Json]) -> t.Optional[str]
     """Return what a shard has lost between two readings, or None if it has lost nothing."""
     if new is None:
         return "is missing"
@@ -282,7 +282,7 @@ def _describe_loss(old, new):
 
 
 def counts(recording):
-    # type: (Json) -> Dict[str, int]
+    # type: (Json) -> dict[str, int]
     """Count the shards and documents of a recording."""
     shards = recording.get("shards", {})
     return {"sole_copies": len(shards), "documents": sum(state["documents"] for state in shards.values())}

@@ -20,15 +20,15 @@ import collections
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list
 from ..._http import connection
 from ..._text import plural
-from ..._typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY
 from ..api.client import member_targets
 from .node import is_being_rebuilt, read_node
 
-Json = Dict[str, Any]
+Json = t.Dict[str, t.Any]
 
 GATHER = ["up", "membership", "name", "maintenance", "replication"]
 FEW_DATABASES = 10
@@ -45,7 +45,7 @@ Range = collections.namedtuple("Range", ["database", "bounds", "nodes"])
 
 
 def read_cluster(params, connect):
-    # type: (Json, Callable[[Json], Any]) -> Json
+    # type: (Json, t.Callable[[Json], t.Any]) -> Json
     """Return the result of cloudant_cluster_info."""
     targets = member_targets(params)
     clients = [connect(target) for target in targets]
@@ -73,7 +73,7 @@ def read_cluster(params, connect):
 
 
 def read_member(client, target):
-    # type: (Any, Json) -> Json
+    # type: (t.Any, Json) -> Json
     """Return a node's state or its error."""
 
     def read():
@@ -86,32 +86,32 @@ def read_member(client, target):
 
 
 def _connected(reached):
-    # type: (List[Json]) -> Set[str]
+    # type: (list[Json]) -> set[str]
     """Return the names to which any node is connected, including its own."""
-    names = set()  # type: Set[str]
+    names = set()  # type: set[str]
     for node in reached:
         names.update(node["all_nodes"])
     return names
 
 
 def _members(reached):
-    # type: (List[Json]) -> Set[str]
+    # type: (list[Json]) -> set[str]
     """Return the names that any node lists as members."""
-    names = set()  # type: Set[str]
+    names = set()  # type: set[str]
     for node in reached:
         names.update(node["cluster_nodes"])
     return names
 
 
 def _known_names(reached):
-    # type: (List[Json]) -> List[str]
+    # type: (list[Json]) -> list[str]
     """Return every name that any node knows, connected or not."""
     return sorted(_connected(reached) | _members(reached))
 
 
 def hosts_by_version(reached):
-    # type: (List[Json]) -> Dict[str, List[str]]
-    hosts = {}  # type: Dict[str, List[str]]
+    # type: (list[Json]) -> dict[str, list[str]]
+    hosts = {}  # type: dict[str, list[str]]
     for node in reached:
         hosts.setdefault(node["version"], []).append(node["host"])
     return hosts
@@ -123,7 +123,7 @@ def _is_up(node):
 
 
 def _problem(problem_id, message, nodes=(), databases=()):
-    # type: (str, str, Iterable[str], Iterable[str]) -> Json
+    # type: (str, str, t.Iterable[str], t.Iterable[str]) -> Json
     return {
         "id": problem_id,
         "message": message.rstrip(".") + ".",
@@ -138,7 +138,7 @@ def _name_or_host(node):
 
 
 def _listed(names):
-    # type: (Iterable[str]) -> str
+    # type: (t.Iterable[str]) -> str
     return name_list(sorted(names)) or "none"
 
 
@@ -146,7 +146,7 @@ def _listed(names):
 
 
 def member_problems(nodes, expected):
-    # type: (List[Json], Optional[List[str]]) -> List[Json]
+    # type: (list[Json], t.Optional[list[str]]) -> list[Json]
     """List membership problems. expected holds the Erlang names, if known."""
     reached = [node for node in nodes if node["reached"]]
     problems = [_unreached(node) for node in nodes if not node["reached"]]
@@ -177,8 +177,8 @@ def _unnamed(node):
 
 
 def _repeated_names(reached):
-    # type: (List[Json]) -> List[Json]
-    addresses_by_name = {}  # type: Dict[str, List[str]]
+    # type: (list[Json]) -> list[Json]
+    addresses_by_name = {}  # type: dict[str, list[str]]
     for node in reached:
         if node["name"]:
             address = "{0}:{1}".format(node["host"], node["port"])
@@ -194,7 +194,7 @@ def _repeated_names(reached):
 
 
 def _down_members(reached):
-    # type: (List[Json]) -> List[Json]
+    # type: (list[Json]) -> list[Json]
     down = _members(reached) - _connected(reached)
     if not down:
         return []
@@ -206,10 +206,10 @@ def _down_members(reached):
 
 
 def _differing_membership(reached):
-    # type: (List[Json]) -> List[Json]
+    # type: (list[Json]) -> list[Json]
     """Report nodes that disagree on who is connected, or on who is a member."""
     # A node with a changed cookie looks healthy and accepts writes, but has no peers.
-    nodes_by_membership = {}  # type: Dict[Membership, List[str]]
+    nodes_by_membership = {}  # type: dict[Membership, list[str]]
     for node in reached:
         membership = Membership(tuple(node["all_nodes"]), tuple(node["cluster_nodes"]))
         nodes_by_membership.setdefault(membership, []).append(_name_or_host(node))
@@ -226,7 +226,7 @@ def _differing_membership(reached):
 
 
 def _connected_non_members(reached):
-    # type: (List[Json]) -> List[Json]
+    # type: (list[Json]) -> list[Json]
     non_members = _connected(reached) - _members(reached)
     if not non_members:
         return []
@@ -235,7 +235,7 @@ def _connected_non_members(reached):
 
 
 def _wrong_member_count(nodes, reached):
-    # type: (List[Json], List[Json]) -> List[Json]
+    # type: (list[Json], list[Json]) -> list[Json]
     """Report a cluster with more or fewer members than addresses were given."""
     members = _members(reached)
     if len(members) == len(nodes):
@@ -249,7 +249,7 @@ def _wrong_member_count(nodes, reached):
 
 
 def _changed_members(reached, expected):
-    # type: (List[Json], List[str]) -> List[Json]
+    # type: (list[Json], list[str]) -> list[Json]
     names = _known_names(reached)
     if sorted(expected) == names:
         return []
@@ -278,21 +278,21 @@ def _not_up(node):
 
 
 def _best_observer(reached):
-    # type: (List[Json]) -> Json
+    # type: (list[Json]) -> Json
     """Return the node with the most connections, among those in service if there are any."""
     candidates = [node for node in reached if _is_up(node)] or reached
     return max(candidates, key=lambda node: len(node["all_nodes"]))
 
 
 def _in_service(observer, reached):
-    # type: (Json, List[Json]) -> Set[str]
+    # type: (Json, list[Json]) -> set[str]
     """Return the nodes that are connected to the observer, except those whose /_up does not report ok."""
     not_up = {node["name"] for node in reached if not _is_up(node)}
     return set(observer["all_nodes"]) - not_up
 
 
 def _read_databases(client, out_of_service, with_security):
-    # type: (Any, Set[str], bool) -> Tuple[List[Json], List[Json]]
+    # type: (t.Any, set[str], bool) -> tuple[list[Json], list[Json]]
     """Return each database's description, and problems for unreadable ones.
 
     A problem names the members that are out of service if their absence explains it.
@@ -323,7 +323,7 @@ def _read_databases(client, out_of_service, with_security):
 
 
 def _read_in_bulk(client, names):
-    # type: (Any, List[str]) -> Bulk
+    # type: (t.Any, list[str]) -> Bulk
     if len(names) <= FEW_DATABASES:
         return Bulk({}, {})
     try:
@@ -333,7 +333,7 @@ def _read_in_bulk(client, names):
 
 
 def _read_database(client, name, bulk, with_security):
-    # type: (Any, str, Bulk, bool) -> Json
+    # type: (t.Any, str, Bulk, bool) -> Json
     shards = bulk.shards.get(name) or client.shards(name)
     if not shards or not all(shards.values()):
         raise FleetError("{0} lists no replica for a range of {1}".format(client.url, to_native(name)), reason="server")
@@ -346,7 +346,7 @@ def _read_database(client, name, bulk, with_security):
 
 
 def _hides_databases(client):
-    # type: (Any) -> bool
+    # type: (t.Any) -> bool
     """Return whether /_all_dbs lists none of the databases in the shard map."""
     if not NODE_PROXY.applies_to(client.api()):  # the clustered port does not expose the shard map
         return False
@@ -355,7 +355,7 @@ def _hides_databases(client):
 
 
 def _holders_of_unavailable_ranges(client, database, out_of_service):
-    # type: (Any, str, Set[str]) -> Set[str]
+    # type: (t.Any, str, set[str]) -> set[str]
     """Return the members out of service that have all replicas of one of the database's ranges."""
     if not out_of_service:
         return set()
@@ -363,7 +363,7 @@ def _holders_of_unavailable_ranges(client, database, out_of_service):
         ranges = client.shards(database)
     except FleetError:
         return set()
-    holders = set()  # type: Set[str]
+    holders = set()  # type: set[str]
     for nodes in ranges.values():
         if set(nodes) <= out_of_service:
             holders.update(nodes)
@@ -371,10 +371,10 @@ def _holders_of_unavailable_ranges(client, database, out_of_service):
 
 
 def _unavailable_replicas(databases, in_service):
-    # type: (List[Json], Set[str]) -> List[Json]
+    # type: (list[Json], set[str]) -> list[Json]
     """Report the ranges that have a replica on a node that is not in service."""
     degraded = []
-    unavailable_nodes = set()  # type: Set[str]
+    unavailable_nodes = set()  # type: set[str]
     for database in databases:
         for bounds, nodes in sorted(database["shards"].items()):
             unavailable = set(nodes) - in_service
@@ -394,7 +394,7 @@ def _unavailable_replicas(databases, in_service):
 
 
 def _uneven_replicas(databases):
-    # type: (List[Json]) -> List[Json]
+    # type: (list[Json]) -> list[Json]
     """Report databases whose ranges have different numbers of replicas."""
     names = set()
     for database in databases:
@@ -410,7 +410,7 @@ def _uneven_replicas(databases):
 
 
 def _single_replicas(databases):
-    # type: (List[Json]) -> List[Json]
+    # type: (list[Json]) -> list[Json]
     """Report databases with a single replica."""
     names = {database["name"] for database in databases if database["n"] == 1}
     if not names:

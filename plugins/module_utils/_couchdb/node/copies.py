@@ -11,9 +11,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._http import connection
-from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..api.api import api_version
 from ..api.client import NODE_LOCAL_ARGUMENTS
 from .replicas import (
@@ -24,7 +24,7 @@ from .replicas import (
     sequence,
 )
 
-Json = Dict[str, Any]
+Json = t.Dict[str, t.Any]
 
 LOOPBACK = "127.0.0.1"
 CLUSTERED_PORT = 5984
@@ -41,7 +41,7 @@ ARGUMENTS = dict(ON_NODE_ARGUMENTS, sole={"type": "bool", "default": False}, sam
 
 
 def named_node(client, params):
-    # type: (Any, Json) -> Tuple[Node, Json]
+    # type: (t.Any, Json) -> tuple[Node, Json]
     """Return the node and its state. Fail if its Erlang name is unknown."""
     node = Node(client, params["host"], params["port"], params["name"])
     state = node.observe()
@@ -57,7 +57,7 @@ def named_node(client, params):
 
 
 def record(client, params):
-    # type: (Any, Json) -> Json
+    # type: (t.Any, Json) -> Json
     """Return everything that a sync check reads from this node. A missing replica is left out."""
     node, state = named_node(client, params)
     maps = client.shard_maps()
@@ -83,7 +83,7 @@ def record(client, params):
 
 
 def shards_of_node(maps, name, only_unreplicated):
-    # type: (Dict[str, Json], str, bool) -> List[str]
+    # type: (dict[str, Json], str, bool) -> list[str]
     """Return the sorted names of the shards that the maps assign to a node."""
     shards = []
     for ranges in maps.values():
@@ -108,9 +108,9 @@ def _record_replica(node, shard, replica):
 
 
 def _newest_checkpoints(replica, checkpoints):
-    # type: (Replica, List[Json]) -> List[Json]
+    # type: (Replica, list[Json]) -> list[Json]
     """Return the newest checkpoint of each pair that includes this replica."""
-    seq_by_pair = {}  # type: Dict[Tuple[Any, ...], int]
+    seq_by_pair = {}  # type: dict[tuple[t.Any, ...], int]
     for checkpoint in checkpoints:
         pair = pair_of(checkpoint)
         source_node, source_uuid, target_node, target_uuid = pair
@@ -133,7 +133,7 @@ class RecordedClient(object):
         return self.recording["welcome"]
 
     def api(self):
-        # type: () -> Tuple[int, ...]
+        # type: () -> tuple[int, ...]
         return api_version(self.welcome())
 
     def up(self):
@@ -141,7 +141,7 @@ class RecordedClient(object):
         return self.recording["up"]
 
     def membership(self):
-        # type: () -> Dict[str, List[str]]
+        # type: () -> dict[str, list[str]]
         return self.recording["membership"]
 
     def node_name(self):
@@ -153,7 +153,7 @@ class RecordedClient(object):
         return {"internal_replication_jobs": self.recording["internal_replication_jobs"]}
 
     def shard_maps(self):
-        # type: () -> Dict[str, Json]
+        # type: () -> dict[str, Json]
         return self.recording["maps"]
 
     def shard_info(self, _node, shard):
@@ -162,11 +162,11 @@ class RecordedClient(object):
         return dict(replica, doc_count=replica["documents"], disk_format_version=replica["disk_format"])
 
     def shard_checkpoints(self, _node, shard):
-        # type: (str, str) -> List[Json]
+        # type: (str, str) -> list[Json]
         return [{"history": self._replica(shard)["checkpoints"]}]
 
     def shard_last_seq(self, _node, shard):
-        # type: (str, str) -> Optional[int]
+        # type: (str, str) -> t.Optional[int]
         return self._replica(shard)["last_seq"]
 
     def _replica(self, shard):

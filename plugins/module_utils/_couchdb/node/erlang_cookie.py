@@ -21,7 +21,7 @@ import struct
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ..._typing import Any, Optional  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 EPMD_PORT = 4369
 TIMEOUT = 5
@@ -31,7 +31,7 @@ CAPABILITIES = 0x1403070F94
 
 
 def is_accepted(cookie, peer, epmd_port=EPMD_PORT):
-    # type: (str, str, int) -> Optional[bool]
+    # type: (str, str, int) -> t.Optional[bool]
     """Return whether the node with an Erlang name accepts a cookie, or None if it has not come to that."""
     name, _at, host = peer.partition("@")
     try:
@@ -47,7 +47,7 @@ def is_accepted(cookie, peer, epmd_port=EPMD_PORT):
 
 
 def _shake_hands(node, cookie, host):
-    # type: (Any, str, str) -> Optional[bool]
+    # type: (t.Any, str, str) -> t.Optional[bool]
     own_name = to_bytes("dbfleet_cookie_check_{0}@{1}".format(os.getpid(), host))
     creation = 1
     _send(node, struct.pack(">cQIH", b"N", CAPABILITIES, creation, len(own_name)) + own_name)
@@ -65,22 +65,22 @@ def _shake_hands(node, cookie, host):
 
 
 def _send(connection, message):
-    # type: (Any, bytes) -> None
+    # type: (t.Any, bytes) -> None
     connection.sendall(struct.pack(">H", len(message)) + message)
 
 
 def _receive_message(connection):
-    # type: (Any) -> bytes
+    # type: (t.Any) -> bytes
     return _receive(connection, _receive_number(connection))
 
 
 def _receive_number(connection):
-    # type: (Any) -> int
+    # type: (t.Any) -> int
     return int(struct.unpack(">H", _receive(connection, 2))[0])
 
 
 def _receive(connection, size):
-    # type: (Any, int) -> bytes
+    # type: (t.Any, int) -> bytes
     received = b""
     while len(received) < size:
         part = connection.recv(size - len(received))

@@ -10,11 +10,11 @@ __metaclass__ = type
 
 import collections
 
+from ... import _annotations as t
 from ..._errors import FleetError
-from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .node import KEY, SECTIONS, read_flags
 
-Flag = Dict[str, Optional[str]]
+Flag = t.Dict[str, t.Optional[str]]
 
 VALUES = {"enabled": "true", "disabled": "false", "nolb": "nolb"}
 """What the key holds in each state. CouchDB counts every other value as disabled."""
@@ -35,7 +35,7 @@ class HttpFlag(object):
     """The key maintenance_mode of a node, through itself or through a peer. section: couchdb, cloudant or auto."""
 
     def __init__(self, client, name, section):
-        # type: (Any, str, str) -> None
+        # type: (t.Any, str, str) -> None
         self._client = client
         self._name = name
         self._section = section
@@ -46,7 +46,7 @@ class HttpFlag(object):
         return read_flags(self._client, self._name)
 
     def methods(self, state, flag):
-        # type: (str, Flag) -> List[Method]
+        # type: (str, Flag) -> list[Method]
         """Return a method for each section that lacks the state's value, starting with those that have the key."""
         sections = SECTIONS if self._section == "auto" else (self._section,)
         with_key = [section for section in sections if flag[section] is not None]
@@ -66,7 +66,7 @@ class HttpFlag(object):
         )
 
     def _set(self, section, value):
-        # type: (str, Optional[str]) -> None
+        # type: (str, t.Optional[str]) -> None
         """Set the key, or remove it with None: in the ini file if possible, and otherwise only in memory."""
         try:
             self._client.set_config(self._name, section, KEY, value)
@@ -85,7 +85,7 @@ class CastFlag(object):
     is_persistent = True
 
     def __init__(self, path, run):
-        # type: (str, Callable[[List[str]], Any]) -> None
+        # type: (str, t.Callable[[list[str]], t.Any]) -> None
         self._path = path
         self._run = run
 
@@ -94,7 +94,7 @@ class CastFlag(object):
         return {"cast": self._run_cast()}
 
     def methods(self, state, flag):
-        # type: (str, Flag) -> List[Method]
+        # type: (str, Flag) -> list[Method]
         """Return CAST's only method, or none if it already reports the state."""
         wanted = "IN" if state == "enabled" else "OUT"
         if flag["cast"] == wanted:

@@ -14,22 +14,22 @@ __metaclass__ = type
 
 import functools
 
+from ... import _annotations as t
 from ..._errors import FleetError
-from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY, READS_BOTH
 from ..api.api import url_path
 from ..api.client import member_targets
 from ..config import shared_settings
 from .cluster import hosts_by_version, member_problems, read_member
 
-Json = Dict[str, Any]
+Json = t.Dict[str, t.Any]
 
 SECOND_READING = 1.0
 """Seconds after which a database with a fault is read again, because a client may be changing it."""
 
 
 def read_peers(params, connect, sleep):
-    # type: (Json, Callable[[Json], Any], Callable[[float], Any]) -> Json
+    # type: (Json, t.Callable[[Json], t.Any], t.Callable[[float], t.Any]) -> Json
     """Return the result of cloudant_cluster_info with the option lost."""
     name = params["lost"]
     targets = member_targets(params)
@@ -63,7 +63,7 @@ def _without(name, node):
 
 
 def _has_new_hashes(client):
-    # type: (Any) -> bool
+    # type: (t.Any) -> bool
     """Return whether a peer has or writes password hashes that no version before 3.4 can read."""
     if not READS_BOTH.applies_to(client.api()):
         return False
@@ -73,7 +73,7 @@ def _has_new_hashes(client):
 
 
 def _survey_shards(clients, name, sleep):
-    # type: (Dict[str, Any], str, Callable[[float], Any]) -> Json
+    # type: (dict[str, t.Any], str, t.Callable[[float], t.Any]) -> Json
     first = clients[min(clients)]
     maps = first.shard_maps()
     faults = _faults(clients, name, maps)
@@ -92,7 +92,7 @@ def _survey_shards(clients, name, sleep):
 
 
 def _faults(clients, name, maps):
-    # type: (Dict[str, Any], str, Json) -> Dict[str, Json]
+    # type: (dict[str, t.Any], str, Json) -> dict[str, Json]
     """Return the databases that have a shard without a copy on a peer, or different _security objects."""
     faults = {}
     for database in maps:
@@ -104,9 +104,9 @@ def _faults(clients, name, maps):
 
 
 def _read_database(clients, name, ranges, database):
-    # type: (Dict[str, Any], str, Json, str) -> Json
+    # type: (dict[str, t.Any], str, Json, str) -> Json
     sole = []
-    objects = []  # type: List[Any]
+    objects = []  # type: list[t.Any]
     for bounds, (shard, nodes) in sorted(ranges.items()):
         if name not in nodes:
             continue

@@ -21,11 +21,11 @@ __metaclass__ = type
 import collections
 import re
 
+from ... import _annotations as t
 from ..._errors import FleetError, problem_of
 from ..._haproxy import statistics as haproxy
 from ..._http import connection
 from ..._http.addresses import parse_server, split_address
-from ..._typing import Any, Callable, Dict, List, Optional, Union  # noqa: F401
 from ..api.client import ARGUMENTS as SERVER
 from ..api.client import connect_locally
 from .availability import TIMEOUT, Availability
@@ -39,9 +39,9 @@ from .node import SECTIONS, erlang_host, own_name
 from .observer import FLAGGED_STATUSES, STATUS, Balancer, Node, Observation, Peer, is_effective
 from .stalled_logins import PatientClient
 
-Json = Dict[str, Any]
-Clock = Callable[[], float]
-Sleep = Callable[[float], Any]
+Json = t.Dict[str, t.Any]
+Clock = t.Callable[[], float]
+Sleep = t.Callable[[float], t.Any]
 
 _BALANCER = {
     "stats_url": {"type": "str", "required": True},
@@ -84,7 +84,7 @@ class Maintenance(object):
     """The maintenance mode of one node. The first observer is the node itself. wait and interval are in seconds."""
 
     def __init__(self, flag, observers, clock, sleep, wait, interval, availability=None):
-        # type: (Union[HttpFlag, CastFlag], List[Any], Clock, Sleep, float, float, Optional[Availability]) -> None
+        # type: (t.Union[HttpFlag, CastFlag], list[t.Any], Clock, Sleep, float, float, t.Optional[Availability]) -> None
         self._flag = flag
         self._node = observers[0]
         self._observers = observers
@@ -93,7 +93,7 @@ class Maintenance(object):
         self._wait = wait
         self._interval = interval
         self._availability = availability
-        self._applied = []  # type: List[Method]
+        self._applied = []  # type: list[Method]
 
     def ensure(self, state, check_mode, force=False):
         # type: (str, bool, bool) -> Json
@@ -137,12 +137,12 @@ class Maintenance(object):
                 observer.require_another_server()
 
     def _require_no_outage(self, state, before, section):
-        # type: (str, Json, Optional[str]) -> None
+        # type: (str, Json, t.Optional[str]) -> None
         if self._availability:
             self._availability.require_no_outage(state, before["status"], section)
 
     def _require_no_frozen_member(self, state, methods):
-        # type: (str, List[Method]) -> None
+        # type: (str, list[Method]) -> None
         if self._availability and state == "enabled" and methods:
             self._availability.require_no_frozen_member()
 
@@ -178,7 +178,7 @@ class Maintenance(object):
             return True
 
     def _change(self, state, before, methods):
-        # type: (str, Json, List[Method]) -> Json
+        # type: (str, Json, list[Method]) -> Json
         start = self._clock()
         deadline = start + self._wait
         if state == "enabled" and before["status"] == "ok":
@@ -227,7 +227,7 @@ class Maintenance(object):
             return {"status": None, "code": None}
 
     def _methods(self, state, before):
-        # type: (str, Json) -> List[Method]
+        # type: (str, Json) -> list[Method]
         """Return the methods to try, or [] if the state is already set. Fail if the flag is set without effect."""
         if is_effective(state, before["status"]):
             return []
@@ -237,7 +237,7 @@ class Maintenance(object):
         return methods
 
     def _apply_first_effective(self, state, before, methods):
-        # type: (str, Json, List[Method]) -> Method
+        # type: (str, Json, list[Method]) -> Method
         """Try each method, undoing those without effect, and return the one that stays. Fail if none does."""
         for method in methods:
             self._applied.append(method)
@@ -251,7 +251,7 @@ class Maintenance(object):
         raise _no_effect(state, before, tried=methods)
 
     def _wait_for_effect(self, state):
-        # type: (str) -> Optional[str]
+        # type: (str) -> t.Optional[str]
         """Poll /_up until it follows the flag, for at most EFFECT_LIMIT seconds. Return the last status."""
         deadline = self._clock() + min(EFFECT_LIMIT, self._wait)
         while True:
@@ -261,7 +261,7 @@ class Maintenance(object):
             self._sleep(self._interval)
 
     def _wait_for_all(self, state, section, deadline):
-        # type: (str, Optional[str], float) -> List[Observation]
+        # type: (str, t.Optional[str], float) -> list[Observation]
         """Poll until all observers see the state, or until the deadline. Return the last observations."""
         while True:
             observations = self._observe_all(state, section, tolerates_errors=True)
@@ -270,7 +270,7 @@ class Maintenance(object):
             self._sleep(self._interval)
 
     def _observe_all(self, state, section, tolerates_errors):
-        # type: (str, Optional[str], bool) -> List[Observation]
+        # type: (str, t.Optional[str], bool) -> list[Observation]
         """Query each observer. With tolerates_errors, an error that a retry may fix counts as disagreement."""
         observations = []
         for observer in self._observers:
@@ -291,12 +291,12 @@ def _is_undone(state, before):
 
 
 def _all_agree(observations):
-    # type: (List[Observation]) -> bool
+    # type: (list[Observation]) -> bool
     return all(observation.agrees for observation in observations)
 
 
 def _section_with_value(state, flag):
-    # type: (str, Dict[str, Optional[str]]) -> Optional[str]
+    # type: (str, dict[str, t.Optional[str]]) -> t.Optional[str]
     """Return the first section that holds the value of the state, or None."""
     for section in SECTIONS:
         if flag.get(section) == VALUES[state]:
@@ -308,7 +308,7 @@ def _section_with_value(state, flag):
 
 
 def _seen(observations):
-    # type: (List[Observation]) -> Json
+    # type: (list[Observation]) -> Json
     """Return the observers' records, for the key seen of a result."""
     seen = {"node": None, "peers": [], "balancers": []}  # type: Json
     for observation in observations:
@@ -320,7 +320,7 @@ def _seen(observations):
 
 
 def _predicted_result(state, before, methods, seen):
-    # type: (str, Json, List[Method], Json) -> Json
+    # type: (str, Json, list[Method], Json) -> Json
     """Return the result for check mode, which assumes that the first method works."""
     if not methods:
         section = _section_with_value(state, before["flag"])
@@ -332,7 +332,7 @@ def _predicted_result(state, before, methods, seen):
 
 
 def _result(changed, before, after, section, seen, seconds, is_persistent=True):
-    # type: (bool, Json, Json, Optional[str], Json, float, bool) -> Json
+    # type: (bool, Json, Json, t.Optional[str], Json, float, bool) -> Json
     return {
         "changed": changed,
         "persistent": is_persistent,
@@ -346,7 +346,7 @@ def _result(changed, before, after, section, seen, seconds, is_persistent=True):
 
 
 def _no_effect(state, before, tried):
-    # type: (str, Json, List[Method]) -> FleetError
+    # type: (str, Json, list[Method]) -> FleetError
     if tried:
         history = "was set {0}, and restored".format(" and ".join(_describe_method(method) for method in tried))
     else:
@@ -369,17 +369,17 @@ def _describe_method(method):
 
 
 def _describe_flag(flag):
-    # type: (Dict[str, Optional[str]]) -> str
+    # type: (dict[str, t.Optional[str]]) -> str
     return ", ".join("{0} {1}".format(section, value or "not set") for section, value in sorted(flag.items()))
 
 
 def _disagreements(observations):
-    # type: (List[Observation]) -> str
+    # type: (list[Observation]) -> str
     return "; ".join(observation.description for observation in observations if not observation.agrees)
 
 
 def _not_drained(wait, observations):
-    # type: (float, List[Observation]) -> FleetError
+    # type: (float, list[Observation]) -> FleetError
     return FleetError(
         "The node was not drained within {0} seconds: {1}".format(wait, _disagreements(observations)),
         "balancers that check /_up",
@@ -391,7 +391,7 @@ def _not_drained(wait, observations):
 
 
 def _not_seen(state, wait, observations, facts):
-    # type: (str, float, List[Observation], Json) -> FleetError
+    # type: (str, float, list[Observation], Json) -> FleetError
     disagreements = _disagreements(observations)
     in_balancers = "UP" if state == "disabled" else "out"
     remedy = "find out why"
@@ -413,7 +413,7 @@ def _not_seen(state, wait, observations, facts):
 
 
 def prepare(params, connect, run, clock, sleep):
-    # type: (Json, Callable[[Json], Any], Callable[[List[str]], Any], Clock, Sleep) -> Maintenance
+    # type: (Json, t.Callable[[Json], t.Any], t.Callable[[list[str]], t.Any], Clock, Sleep) -> Maintenance
     """Build a Maintenance from module parameters."""
     # host and port can be those of a peer. The option up then has the address of the node itself.
     node_params = _with_address(params, params["up"])
@@ -425,14 +425,14 @@ def prepare(params, connect, run, clock, sleep):
         target = _target_by_http(params, node_params, connect, PatientClient(client, clock, sleep))
         impatient = dict(params, timeout=min(params["timeout"], TIMEOUT))
         availability = Availability(client, connect(impatient), target.name, clock)
-    observers = [Node(target.client)]  # type: List[Any]
+    observers = [Node(target.client)]  # type: list[t.Any]
     observers += _peers(params, target.name, connect)
     observers += _balancers(params, node_params, target.name)
     return Maintenance(target.flag, observers, clock, sleep, params["wait"], params["interval"], availability)
 
 
 def _with_address(params, address):
-    # type: (Json, Optional[Json]) -> Json
+    # type: (Json, t.Optional[Json]) -> Json
     """Return a copy of the parameters with the host and, if it has one, the port of an optional address."""
     if not address:
         return dict(params)
@@ -440,7 +440,7 @@ def _with_address(params, address):
 
 
 def _target_by_http(params, node_params, connect, flag_client):
-    # type: (Json, Json, Callable[[Json], Any], Any) -> Target
+    # type: (Json, Json, t.Callable[[Json], t.Any], t.Any) -> Target
     name = params["node"] or own_name(flag_client, params["host"])
     if name is None:
         raise FleetError(
@@ -456,7 +456,7 @@ def _target_by_http(params, node_params, connect, flag_client):
 
 
 def _check_name(client, name, host):
-    # type: (Any, str, str) -> None
+    # type: (t.Any, str, str) -> None
     """Fail if a different node responds at the address. No response, or no name, passes."""
     try:
         responding = own_name(client, host)
@@ -474,7 +474,7 @@ def _check_name(client, name, host):
 
 
 def _target_by_cast(params, node_params, run):
-    # type: (Json, Json, Callable[[List[str]], Any]) -> Target
+    # type: (Json, Json, t.Callable[[list[str]], t.Any]) -> Target
     if params["state"] == "nolb":
         raise FleetError("cast does not support nolb", "enabled or disabled", "set via to http", reason="cast")
     if params["observers"] and not params["node"]:
@@ -485,7 +485,7 @@ def _target_by_cast(params, node_params, run):
 
 
 def _peers(params, name, connect):
-    # type: (Json, str, Callable[[Json], Any]) -> List[Peer]
+    # type: (Json, str, t.Callable[[Json], t.Any]) -> list[Peer]
     peers = []
     for entry in params["observers"]:
         peer_params = _with_address(params, parse_server(entry, "observers"))
@@ -494,7 +494,7 @@ def _peers(params, name, connect):
 
 
 def _balancers(params, node_params, name):
-    # type: (Json, Json, Optional[str]) -> List[Balancer]
+    # type: (Json, Json, t.Optional[str]) -> list[Balancer]
     """Return the balancers. Each finds the node's server by address, or else by a given name or the Erlang host."""
     servers = [Server(*split_address(text)) for text in params["server"]]
     addresses = [server for server in servers if IP_ADDRESS_OR_EMPTY.match(server.host)]
@@ -507,7 +507,7 @@ def _balancers(params, node_params, name):
         names += [host_name, short_name]
 
     def choose(rows):
-        # type: (List[Json]) -> Json
+        # type: (list[Json]) -> Json
         return haproxy.match(rows, address.host, address.port, names)
 
     return [

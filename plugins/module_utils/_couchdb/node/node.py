@@ -8,8 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t  # noqa: F401
 from ..._http.addresses import resolve
-from ..._typing import Any, Callable, Dict, List, Mapping, Optional, Set  # noqa: F401
 from ..._version_rules.couchdb import NODE_API
 from ..api.client import (
     Client,  # noqa: F401
@@ -28,7 +28,7 @@ NEED_ERLANG_NAME = ("name", "maintenance", "replication")
 
 
 def own_name(client, host, resolve=resolve):
-    # type: (Client, str, Callable[[str], List[str]]) -> Optional[str]
+    # type: (Client, str, t.Callable[[str], list[str]]) -> t.Optional[str]
     """Return the Erlang name that the node reports, or else that of the only member at this host, or None.
 
     The only connected member is the node itself, whatever its address.
@@ -52,26 +52,26 @@ def erlang_host(name):
 
 
 def _addresses(host, resolve):
-    # type: (str, Callable[[str], List[str]]) -> Set[str]
+    # type: (str, t.Callable[[str], list[str]]) -> set[str]
     """Return a host's name and its IP addresses."""
     return set([host.lower()] + resolve(host))
 
 
 def read_flags(client, name):
-    # type: (Client, str) -> Dict[str, Optional[str]]
+    # type: (Client, str) -> dict[str, t.Optional[str]]
     """Return the key maintenance_mode in each section, None where it is not set."""
     return {section: client.config(name, section, KEY) for section in SECTIONS}
 
 
 def is_being_rebuilt(node):
-    # type: (Mapping[str, Any]) -> bool
+    # type: (t.Mapping[str, t.Any]) -> bool
     """Return whether a result of read_node() shows an unfinished rebuild."""
     flags = node.get("maintenance") or {}
     return bool(flags.get("cloudant") == REBUILDING)
 
 
 def read_node(client, host, gather, name=None):
-    # type: (Client, str, List[str], Optional[str]) -> Dict[str, Any]
+    # type: (Client, str, list[str], t.Optional[str]) -> dict[str, t.Any]
     """Return the result of cloudant_node_info. name is the fallback Erlang name."""
     info = _product_info(client.welcome())
     if "up" in gather:
@@ -89,7 +89,7 @@ def read_node(client, host, gather, name=None):
 
 
 def _product_info(welcome):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     product = release(welcome)
     return {
         "product": product["product"],
@@ -102,9 +102,9 @@ def _product_info(welcome):
 
 
 def _read_by_name(client, name, gather):
-    # type: (Client, Optional[str], List[str]) -> Dict[str, Any]
+    # type: (Client, t.Optional[str], list[str]) -> dict[str, t.Any]
     """Return the name, and the parts below /_node/{name}/. Those are None if the name or that API is missing."""
-    info = {"name": name}  # type: Dict[str, Any]
+    info = {"name": name}  # type: dict[str, t.Any]
     has_node_api = NODE_API.applies_to(client.api())
     if "maintenance" in gather:
         info["maintenance"] = None

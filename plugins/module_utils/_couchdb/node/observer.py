@@ -14,14 +14,14 @@ __metaclass__ = type
 
 import collections
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._haproxy import statistics as haproxy
-from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .flag import VALUES
 from .node import SECTIONS, read_flags
 from .stalled_logins import stalled
 
-Json = Dict[str, Any]
+Json = t.Dict[str, t.Any]
 
 STATUS = {"enabled": "maintenance_mode", "disabled": "ok", "nolb": "nolb"}
 """What /_up reports in each state."""
@@ -35,7 +35,7 @@ Observation = collections.namedtuple("Observation", ["kind", "agrees", "record",
 
 
 def is_effective(state, status):
-    # type: (str, Optional[str]) -> bool
+    # type: (str, t.Optional[str]) -> bool
     """Return whether a status of /_up shows that the flag of a state works. A seeding node counts as disabled."""
     if status is None:
         return False
@@ -50,7 +50,7 @@ class Node(object):
     kind = "node"
 
     def __init__(self, client):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self._client = client
 
     def up(self):
@@ -58,13 +58,13 @@ class Node(object):
         return self._client.up()
 
     def observe(self, state, _section):
-        # type: (str, Optional[str]) -> Observation
+        # type: (str, t.Optional[str]) -> Observation
         status = self.up()["status"]
         description = "/_up of {0} reports {1}".format(self._client.url, status)
         return Observation(self.kind, status == STATUS[state], status, description)
 
     def record_of_failure(self, error):
-        # type: (FleetError) -> Optional[str]
+        # type: (FleetError) -> t.Optional[str]
         return None
 
 
@@ -74,14 +74,14 @@ class Peer(object):
     kind = "peers"
 
     def __init__(self, client, name, host, port):
-        # type: (Any, str, str, int) -> None
+        # type: (t.Any, str, str, int) -> None
         """name is the observed node's Erlang name. client, host and port are the peer's."""
         self._client = client
         self._name = name
         self._address = {"host": host, "port": port}
 
     def observe(self, state, section):
-        # type: (str, Optional[str]) -> Observation
+        # type: (str, t.Optional[str]) -> Observation
         try:
             flag = read_flags(self._client, self._name)
         except FleetError as error:
@@ -101,7 +101,7 @@ class Peer(object):
 
 
 def _stands_for(value, state):
-    # type: (Optional[str], str) -> bool
+    # type: (t.Optional[str], str) -> bool
     """Return whether a value of the flag means a state."""
     if state == "disabled":
         return value not in FLAGGED_VALUES
@@ -114,14 +114,14 @@ class Balancer(object):
     kind = "balancers"
 
     def __init__(self, params, backend, choose, read=haproxy.read):
-        # type: (Json, str, Callable[[List[Json]], Json], Callable[[Json], List[Json]]) -> None
+        # type: (Json, str, t.Callable[[list[Json]], Json], t.Callable[[Json], list[Json]]) -> None
         self._params = params
         self._backend = backend
         self._choose = choose
         self._read = read
 
     def observe(self, state, _section):
-        # type: (str, Optional[str]) -> Observation
+        # type: (str, t.Optional[str]) -> Observation
         """Return what HAProxy shows. Fail if the node is to leave the rotation, and HAProxy has no HTTP check."""
         statistics = self._read(self._params)
         row = self._choose(haproxy.servers(statistics, self._backend))
@@ -143,7 +143,7 @@ class Balancer(object):
         return self._record(error=str(error))
 
     def _record(self, server=None, status=None, error=None):
-        # type: (Optional[str], Optional[str], Optional[str]) -> Json
+        # type: (t.Optional[str], t.Optional[str], t.Optional[str]) -> Json
         return {
             "stats_url": self._params["url"],
             "backend": self._backend,

@@ -15,8 +15,8 @@ __metaclass__ = type
 
 import functools
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
-from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..api.api import url_path
 from .replicas import sequence
 
@@ -27,7 +27,7 @@ class RebuiltMember(object):
     """clients maps the Erlang name of every member to its client. patience: seconds to wait without any progress."""
 
     def __init__(self, clients, node, patience, clock, sleep):
-        # type: (Dict[str, Any], str, float, Callable[[], float], Callable[[float], Any]) -> None
+        # type: (dict[str, t.Any], str, float, t.Callable[[], float], t.Callable[[float], t.Any]) -> None
         self._clients = clients
         self._node = node
         self._own = clients[node]
@@ -37,7 +37,7 @@ class RebuiltMember(object):
         self._sleep = sleep
 
     def _each_database(self, action):
-        # type: (Callable[..., Any]) -> Dict[str, Any]
+        # type: (t.Callable[..., t.Any]) -> dict[str, t.Any]
         """Return action(shards, database) for the member's databases. shards: the peers of each of its shards."""
         results = {}
         for database, ranges in sorted(self._own.shard_maps().items()):
@@ -50,18 +50,18 @@ class RebuiltMember(object):
         return results
 
     def _read(self, node, *segments):
-        # type: (str, str) -> Any
+        # type: (str, str) -> t.Any
         return self._clients[node].node_local("GET", node, segments)
 
     # Limits
 
     def copy_limits(self, check_mode):
-        # type: (bool) -> List[str]
+        # type: (bool) -> list[str]
         """Give the member its peers' limits, and return the databases in which it had others."""
         is_in_maintenance = self._own.up()["status"] == "maintenance_mode"
 
         def copy(shards, database):
-            # type: (Dict[str, List[str]], str) -> bool
+            # type: (dict[str, list[str]], str) -> bool
             changed = [self._copy_revs_limit(shard, peers, check_mode) for shard, peers in shards.items()]
             if not is_in_maintenance:
                 changed.append(self._copy_purge_limit(database, shards, check_mode))
@@ -70,7 +70,7 @@ class RebuiltMember(object):
         return sorted(database for database, is_changed in self._each_database(copy).items() if is_changed)
 
     def _copy_revs_limit(self, shard, peers, check_mode):
-        # type: (str, List[str], bool) -> bool
+        # type: (str, list[str], bool) -> bool
         wanted = max(self._read(peer, shard, "_revs_limit") for peer in peers)  # a lower one would drop history
         if self._read(self._node, shard, "_revs_limit") == wanted:
             return False
@@ -79,7 +79,7 @@ class RebuiltMember(object):
         return True
 
     def _copy_purge_limit(self, database, shards, check_mode):
-        # type: (str, Dict[str, List[str]], bool) -> bool
+        # type: (str, dict[str, list[str]], bool) -> bool
         path = url_path(database, "_purged_infos_limit")
         peers = {peer for holders in shards.values() for peer in holders}
         wanted = max(self._clients[peer].request("GET", path) for peer in peers)  # each reads a shard of its own
@@ -96,8 +96,8 @@ class RebuiltMember(object):
         """Wait until the peers have sent every purge from before this call."""
         pending = self._each_database(self._purge_goals)
         deadline = self._clock() + self._patience
-        least = None  # type: Optional[int]
-        triggered = set()  # type: Set[str]
+        least = None  # type: t.Optional[int]
+        triggered = set()  # type: set[str]
         while True:
             lags = {database: self._purge_lag(database, goals) for database, goals in pending.items() if goals}
             pending = {database: pending[database] for database, lag in lags.items() if lag}
@@ -117,7 +117,7 @@ class RebuiltMember(object):
             self._sleep(INTERVAL)
 
     def _purge_goals(self, shards, _database):
-        # type: (Dict[str, List[str]], str) -> List[Tuple[str, str, str, int]]
+        # type: (dict[str, list[str]], str) -> list[tuple[str, str, str, int]]
         """Return the peer, the shard, the checkpoint's path and the purge sequence of each replica with purges."""
         goals = []
         for shard, peers in shards.items():
@@ -130,7 +130,7 @@ class RebuiltMember(object):
         return goals
 
     def _purge_lag(self, database, goals):
-        # type: (str, List[Tuple[str, str, str, int]]) -> int
+        # type: (str, list[tuple[str, str, str, int]]) -> int
         def read(_database):
             # type: (str) -> int
             lag = 0

@@ -12,12 +12,12 @@ import collections
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t
 from ..._errors import FleetError
-from ..._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import NODE_API
 from .node import read_node
 
-Json = Dict[str, Any]
+Json = t.Dict[str, t.Any]
 
 GATHER = ["up", "membership", "name"]
 
@@ -32,7 +32,7 @@ Replica = collections.namedtuple("Replica", ["node", "uuid", "seq", "documents",
 
 
 def sequence(value):
-    # type: (Any) -> int
+    # type: (t.Any) -> int
     """Return the counter of an update sequence: a number, "12-g1AAAA...", or a list that begins with either."""
     if isinstance(value, list) and value:
         return sequence(value[0])
@@ -57,11 +57,11 @@ class Node(object):
     """One member, not thread-safe. name is the fallback Erlang name, until observe() has found the real one."""
 
     def __init__(self, client, host, port, name=None):
-        # type: (Any, str, int, Optional[str]) -> None
+        # type: (t.Any, str, int, t.Optional[str]) -> None
         self.client = client
         self._host = host
         self._port = port
-        self.name = name  # type: Any
+        self.name = name  # type: t.Any
         self.is_cloudant = False
 
     def observe(self):
@@ -76,7 +76,7 @@ class Node(object):
         return state
 
     def _replication_jobs(self, connected):
-        # type: (List[str]) -> Optional[int]
+        # type: (list[str]) -> t.Optional[int]
         """Return the number of internal replication jobs, or None if the node cannot be queried for it."""
         if not NODE_API.applies_to(self.client.api()):
             return None
@@ -85,7 +85,7 @@ class Node(object):
         return self.client.system(self.name)["internal_replication_jobs"]
 
     def maps(self):
-        # type: () -> Dict[str, Json]
+        # type: () -> dict[str, Json]
         """Return the shard name and replica nodes, by database and range."""
         return {self._without_prefix(database): ranges for database, ranges in self.client.shard_maps().items()}
 
@@ -96,7 +96,7 @@ class Node(object):
         return database
 
     def replica(self, shard):
-        # type: (str) -> Optional[Replica]
+        # type: (str) -> t.Optional[Replica]
         """Return the node's replica of a shard, or None if it is missing."""
         info = self._query_replica(self.client.shard_info, shard)
         if info is None:
@@ -117,10 +117,10 @@ class Node(object):
         )
 
     def checkpoints(self, shard):
-        # type: (str) -> List[Json]
+        # type: (str) -> list[Json]
         """Return the checkpoint history of the node's replica, or [] if the replica is missing."""
         documents = self._query_replica(self.client.shard_checkpoints, shard) or []
-        checkpoints = []  # type: List[Json]
+        checkpoints = []  # type: list[Json]
         for document in documents:
             history = document.get("history") or {}
             if isinstance(history, dict):
@@ -131,7 +131,7 @@ class Node(object):
         return checkpoints
 
     def last_seq(self, shard):
-        # type: (str) -> Optional[int]
+        # type: (str) -> t.Optional[int]
         """Return the sequence of the replica's last document change, or None if that is unknown."""
         reported = self._query_replica(self.client.shard_last_seq, shard)
         if reported is None:
@@ -145,7 +145,7 @@ class Node(object):
         return last_change
 
     def _query_replica(self, query, shard):
-        # type: (Callable[[Any, str], Any], str) -> Any
+        # type: (t.Callable[[t.Any, str], t.Any], str) -> t.Any
         """Return the response to a query, or None if the replica is missing, as after its database was deleted."""
         try:
             return query(self.name, shard)
@@ -156,6 +156,6 @@ class Node(object):
 
 
 def pair_of(checkpoint):
-    # type: (Json) -> Tuple[Any, ...]
+    # type: (Json) -> tuple[t.Any, ...]
     """Return the values of PAIR_KEYS in a checkpoint."""
     return tuple(checkpoint.get(key) for key in PAIR_KEYS)

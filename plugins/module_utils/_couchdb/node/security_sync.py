@@ -20,8 +20,8 @@ __metaclass__ = type
 import collections
 import functools
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY
 
 INTERVAL = 0.2
@@ -41,19 +41,19 @@ class SecuritySync(object):
     """
 
     def __init__(self, clients, node, check_mode, disputed=()):
-        # type: (Dict[str, Any], str, bool, Iterable[str]) -> None
+        # type: (dict[str, t.Any], str, bool, t.Iterable[str]) -> None
         self._clients = clients
         self._node = node
         self._own_client = clients[node]
         self._check_mode = check_mode
         self._disputed = set(disputed)
         self._exposes_shards = False
-        self._maps = {}  # type: Dict[str, Any]
-        self._unconfirmed = {}  # type: Dict[str, Reading]
-        self._updated = set()  # type: Set[str]
+        self._maps = {}  # type: dict[str, t.Any]
+        self._unconfirmed = {}  # type: dict[str, Reading]
+        self._updated = set()  # type: set[str]
 
     def run(self, wait, clock, sleep):
-        # type: (float, Callable[[], float], Callable[[float], Any]) -> Dict[str, Any]
+        # type: (float, t.Callable[[], float], t.Callable[[float], t.Any]) -> dict[str, t.Any]
         """Repair what can be repaired, and return the result of cloudant_security_sync.
 
         Clients may be changing the databases that differ, so those are read again for wait seconds, and in at least
@@ -83,7 +83,7 @@ class SecuritySync(object):
         }
 
     def _run_round(self, databases, may_repair):
-        # type: (List[str], bool) -> List[str]
+        # type: (list[str], bool) -> list[str]
         """Reconcile each database, and return those that differed and still exist."""
         reconcile = functools.partial(self._reconcile, may_repair=may_repair)
         differing = []
@@ -123,7 +123,7 @@ class SecuritySync(object):
         # type: (str) -> Reading
         """Read each of the node's shards that has another replica, and the peers that hold those."""
         own = {}
-        holders = set()  # type: Set[str]
+        holders = set()  # type: set[str]
         for shard, nodes in self._maps[database].values():
             if self._node in nodes and len(nodes) > 1:
                 own[shard] = self._own_client.node_local("GET", self._node, [shard, "_security"])
@@ -133,7 +133,7 @@ class SecuritySync(object):
     def _read_clustered(self, database):
         # type: (str) -> Reading
         """Read the database through each node that holds a part of it."""
-        holders = set()  # type: Set[str]
+        holders = set()  # type: set[str]
         for nodes in self._own_client.shards(database).values():
             holders.update(nodes)
         own = {}
@@ -142,12 +142,12 @@ class SecuritySync(object):
         return Reading(own, self._read_peers(database, holders))
 
     def _read_peers(self, database, holders):
-        # type: (str, Set[str]) -> List[Any]
+        # type: (str, set[str]) -> list[t.Any]
         # A node reads _security from its own shards if it has any.
         return [self._clients[peer].security(database) for peer in sorted(holders - {self._node})]
 
     def _repair(self, database, shards, peer_objects):
-        # type: (str, List[str], List[Any]) -> None
+        # type: (str, list[str], list[t.Any]) -> None
         """Copy the peers' object where that is safe, and otherwise start CouchDB's repair by majority."""
         if not self._is_safe_to_overwrite(database, peer_objects):
             if not self._check_mode:
@@ -159,7 +159,7 @@ class SecuritySync(object):
                 self._own_client.node_local("PUT", self._node, [shard, "_security"], body=peer_objects[0])
 
     def _is_safe_to_overwrite(self, database, peer_objects):
-        # type: (str, List[Any]) -> bool
+        # type: (str, list[t.Any]) -> bool
         if database in self._disputed or not self._exposes_shards:
             return False
         if any(security != peer_objects[0] for security in peer_objects):
@@ -168,7 +168,7 @@ class SecuritySync(object):
 
 
 def _has_majority(security, peer_objects):
-    # type: (Any, List[Any]) -> bool
+    # type: (t.Any, list[t.Any]) -> bool
     """Return whether more than half of the nodes, counting the node itself, have the node's object."""
     agreeing = 1 + peer_objects.count(security)
     total = 1 + len(peer_objects)
@@ -176,7 +176,7 @@ def _has_majority(security, peer_objects):
 
 
 def _difference(database):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     return {
         "id": "security-changed",
         "database": database,

@@ -20,13 +20,13 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._runtime.current import runtime
-from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
 from .copies import named_node, shards_of_node
 from .replicas import document_count, sequence
 
-Json = Dict[str, Any]
+Json = t.Dict[str, t.Any]
 
 CHANGES_PER_PAGE = 2000
 SHARD_MAP = "_dbs"
@@ -41,10 +41,10 @@ class SoleShards(object):
     """
 
     def __init__(self, client, params):
-        # type: (Any, Json) -> None
+        # type: (t.Any, Json) -> None
         self._client = client
         self._name = _erlang_name(client, params)
-        self._directory = None  # type: Optional[bytes]
+        self._directory = None  # type: t.Optional[bytes]
         if params.get("home"):
             database_dir = client.config(self._name, "couchdb", "database_dir") or "data"
             path = os.path.join(to_native(params["home"]), to_native(database_dir))
@@ -68,11 +68,11 @@ class SoleShards(object):
         return dict(maps_after, name=self._name, shards=shards)
 
     def remapped_since(self, earlier):
-        # type: (Json) -> Set[str]
+        # type: (Json) -> set[str]
         """Return the databases whose entry in the shard map was written after an earlier result, as by a deletion."""
         if earlier.get("maps_seq") is None:
             return set()
-        databases = set()  # type: Set[str]
+        databases = set()  # type: set[str]
         since = earlier["maps_seq"]
         while True:
             query = "?since={0}&limit={1}".format(sequence(since), CHANGES_PER_PAGE)
@@ -96,7 +96,7 @@ class SoleShards(object):
         return {"maps_uuid": uuid, "maps_seq": seq, "maps": maps}
 
     def _read_shard(self, shard, known_state):
-        # type: (str, Optional[Json]) -> Optional[Json]
+        # type: (str, t.Optional[Json]) -> t.Optional[Json]
         """Return the known state if the file is unchanged, or else the current one, or None for a missing shard."""
         signature = self._signature(shard)
         if known_state and signature and known_state.get("file") == signature:
@@ -104,7 +104,7 @@ class SoleShards(object):
         return self._query_shard(shard, signature)
 
     def _signature(self, shard):
-        # type: (str) -> Optional[List[float]]
+        # type: (str) -> t.Optional[list[float]]
         """Return the modification time, inode and size of a shard's file, or None if it cannot be found."""
         if not self._directory:
             return None
@@ -115,7 +115,7 @@ class SoleShards(object):
         return [status.st_mtime, status.st_ino, status.st_size]
 
     def _query_shard(self, shard, signature):
-        # type: (str, Optional[List[float]]) -> Optional[Json]
+        # type: (str, t.Optional[list[float]]) -> t.Optional[Json]
         """Return a shard's state, or None if it is missing. security is None if a client wrote during the reading."""
         info = self._info(shard)
         if info is None:
@@ -149,7 +149,7 @@ class SoleShards(object):
             )
 
     def _was_written_since(self, shard, signature, update_seq):
-        # type: (str, Optional[List[float]], Any) -> bool
+        # type: (str, t.Optional[list[float]], t.Any) -> bool
         """Return whether a shard's update sequence has changed. An unchanged file saves the request."""
         if signature and signature == self._signature(shard):
             return False
@@ -157,7 +157,7 @@ class SoleShards(object):
         return info.get("update_seq") != update_seq
 
     def _info(self, database):
-        # type: (str) -> Optional[Json]
+        # type: (str) -> t.Optional[Json]
         """Return the info of a shard or another node-local database, or None if it does not exist."""
         try:
             return self._client.node_local("GET", self._name, [database])
@@ -168,7 +168,7 @@ class SoleShards(object):
 
 
 def _erlang_name(client, params):
-    # type: (Any, Json) -> str
+    # type: (t.Any, Json) -> str
     """Return the name in the parameters, or else query the node for it."""
     if params.get("name"):
         return params["name"]

@@ -15,9 +15,9 @@ __metaclass__ = type
 
 from functools import partial
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._http.connection import Unreachable
-from ..._typing import Any, Callable  # noqa: F401
 
 DROP_LIMIT = 90
 """Seconds to wait. With the default net_ticktime, Erlang drops a frozen member after 45 to 75."""
@@ -44,27 +44,27 @@ class PatientClient(object):
     """A client for work on a node that is out of service, where one lost response must not end the run."""
 
     def __init__(self, client, clock, sleep):
-        # type: (Any, Callable[[], float], Callable[[float], Any]) -> None
+        # type: (t.Any, t.Callable[[], float], t.Callable[[float], t.Any]) -> None
         self._client = client
         self._clock = clock
         self._sleep = sleep
 
     def __getattr__(self, name):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         attribute = getattr(self._client, name)
         if name in REPEATABLE:
             return partial(self._repeat, attribute)
         return attribute
 
     def node_local(self, method, *arguments, **options):
-        # type: (str, Any, Any) -> Any
+        # type: (str, t.Any, t.Any) -> t.Any
         """Repeat only reads. A write that has timed out could still replace a later one."""
         if method == "GET":
             return self._repeat(self._client.node_local, method, *arguments, **options)
         return self._client.node_local(method, *arguments, **options)
 
     def _repeat(self, request, *arguments, **options):
-        # type: (Callable[..., Any], Any, Any) -> Any
+        # type: (t.Callable[..., t.Any], t.Any, t.Any) -> t.Any
         deadline = self._clock() + DROP_LIMIT
         while True:
             try:

@@ -13,9 +13,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
 from ..._swap.hooks import Hooks
-from ..._typing import Any, Dict  # noqa: F401
 from ..api.client import connect_locally
 from .baseline import Baseline
 
@@ -24,12 +24,12 @@ class SingleNodeHooks(Hooks):
     """The swap's hooks for a node without peers. options: the option couchdb of node_swap."""
 
     def __init__(self, options):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         params = dict(options["baseline"], password=options["password"])
         self._baseline = Baseline(connect_locally(params), params)
 
     def before_stop(self, journal):
-        # type: (Any) -> bool
+        # type: (t.Any) -> bool
         """Add the last writes to the baseline, if there is one."""
         try:
             recording = self._baseline.recorded()

@@ -26,9 +26,9 @@ import itertools
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._host.threads import thread_pool
-from ..._typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401
 from ..api.client import CLUSTER_ARGUMENTS, NODE_LOCAL_ARGUMENTS, member_targets
 from .cluster import member_problems
 from .replicas import (
@@ -39,9 +39,9 @@ from .replicas import (
 )
 from .stalled_logins import PatientClient
 
-Json = Dict[str, Any]
-ShardMaps = Dict[str, Json]
-Goals = Dict[str, Dict[str, int]]
+Json = t.Dict[str, t.Any]
+ShardMaps = t.Dict[str, Json]
+Goals = t.Dict[str, t.Dict[str, int]]
 
 SHORT_ROUND = 20
 """Seconds. By default, no further round follows one that is this short."""
@@ -91,7 +91,7 @@ def is_behind(pair):
 
 
 def needs_another_round(seconds, previous_seconds, short=SHORT_ROUND):
-    # type: (float, Optional[float], float) -> bool
+    # type: (float, t.Optional[float], float) -> bool
     """Return whether a node in maintenance mode should also wait for the writes during a round of this duration."""
     if seconds <= short:
         return False
@@ -102,7 +102,7 @@ class Observation(object):
     """The result of one poll. jobs has the number of internal replication jobs by node, None where it is unknown."""
 
     def __init__(self, pairs, jobs, differing_maps):
-        # type: (List[Pair], Dict[str, Optional[int]], List[str]) -> None
+        # type: (list[Pair], dict[str, t.Optional[int]], list[str]) -> None
         self.pairs = pairs
         self.behind = [pair for pair in pairs if is_behind(pair)]
         self.jobs = jobs
@@ -147,7 +147,7 @@ class Observer(object):
     """
 
     def __init__(self, nodes, each, subject=None, all_pairs=False, databases=None, goals=None):
-        # type: (List[Node], Callable[..., List[Any]], Optional[str], bool, Optional[List[str]], Optional[Goals]) -> None
+        # type: (list[Node], t.Callable[..., list[t.Any]], t.Optional[str], bool, t.Optional[list[str]], t.Optional[Goals]) -> None
         self._nodes = nodes
         self._each = each
         self._subject = subject
@@ -158,8 +158,8 @@ class Observer(object):
         if goals is not None:
             self.goals = goals
         self.is_subject_in_maintenance = False
-        self._lowered_goals = {}  # type: Dict[Goal, int]
-        self._triggered_databases = set()  # type: Set[str]
+        self._lowered_goals = {}  # type: dict[Goal, int]
+        self._triggered_databases = set()  # type: set[str]
 
     def observe(self):
         # type: () -> Observation
@@ -174,7 +174,7 @@ class Observer(object):
         return Observation(self._lower_to_last_change(pairs), jobs, _databases_with_differing_maps(maps_of_nodes))
 
     def start(self, databases):
-        # type: (Iterable[str]) -> None
+        # type: (t.Iterable[str]) -> None
         """Trigger a sync once per database, because some versions sync only after a write."""
         for database in sorted(set(databases) - self._triggered_databases):
             self._triggered_databases.add(database)
@@ -194,12 +194,12 @@ class Observer(object):
                 raise
 
     def _nodes_with_subject_last(self):
-        # type: () -> List[Node]
+        # type: () -> list[Node]
         # The subject may lack databases that were created while it was down.
         return sorted(self._nodes, key=lambda node: node.name == self._subject)
 
     def _check_members(self):
-        # type: () -> Dict[str, Optional[int]]
+        # type: () -> dict[str, t.Optional[int]]
         """Fail if the cluster is unhealthy or lacks the subject. Return the internal replication jobs by node."""
         states = self._each(lambda node: node.observe(), self._nodes)
         problems = [problem for problem in member_problems(states, None) if not self._is_expected(problem)]
@@ -228,7 +228,7 @@ class Observer(object):
         return problem["id"] in ("in-maintenance", "member-not-ready") and problem["nodes"] == [self._subject]
 
     def _read_maps(self):
-        # type: () -> List[ShardMaps]
+        # type: () -> list[ShardMaps]
         """Return each node's shard maps. Unless databases are named, omit those created since the first poll."""
         maps_of_nodes = self._each(lambda node: node.maps(), self._nodes)
         if not self.goals:
@@ -241,7 +241,7 @@ class Observer(object):
         return [_with_identities(maps, set(self.goals)) for maps in maps_of_nodes]
 
     def _ranges_to_compare(self, maps):
-        # type: (ShardMaps) -> List[Range]
+        # type: (ShardMaps) -> list[Range]
         """Return the ranges in order. Fail if a named database is missing, or if a range's replicas are."""
         missing = sorted(set(self._databases or []) - set(maps))
         if missing:
@@ -290,9 +290,9 @@ class Observer(object):
         )
 
     def _read_pairs(self, ranges):
-        # type: (List[Range]) -> List[Pair]
+        # type: (list[Range]) -> list[Pair]
         """Query the replicas of the ranges and their checkpoints, and return the progress of each pair."""
-        locations = []  # type: List[Location]
+        locations = []  # type: list[Location]
         for shard_range in ranges:
             locations += [Location(node, shard_range.shard) for node in shard_range.nodes]
         replicas = self._as_first_seen(self._query(locations, Node.replica))
@@ -304,24 +304,24 @@ class Observer(object):
         return pairs
 
     def _query(self, locations, query):
-        # type: (Iterable[Location], Callable[[Node, str], Any]) -> Dict[Location, Any]
+        # type: (t.Iterable[Location], t.Callable[[Node, str], t.Any]) -> dict[Location, t.Any]
         """Return query(node, shard) for each location. The nodes work in parallel, each on one shard at a time."""
-        locations_by_node = {}  # type: Dict[str, List[Location]]
+        locations_by_node = {}  # type: dict[str, list[Location]]
         for location in locations:
             locations_by_node.setdefault(location.node, []).append(location)
 
         def query_node(node):
-            # type: (Node) -> Dict[Location, Any]
+            # type: (Node) -> dict[Location, t.Any]
             return {location: query(node, location.shard) for location in locations_by_node[node.name]}
 
         nodes = [node for node in self._nodes if node.name in locations_by_node]
-        responses = {}  # type: Dict[Location, Any]
+        responses = {}  # type: dict[Location, t.Any]
         for responses_of_node in self._each(query_node, nodes):
             responses.update(responses_of_node)
         return responses
 
     def _as_first_seen(self, current):
-        # type: (Dict[Location, Optional[Replica]]) -> Dict[Location, Replica]
+        # type: (dict[Location, t.Optional[Replica]]) -> dict[Location, Replica]
         """Return the replicas that exist now, each with its first sequence. A replaced file is a new replica."""
         replicas = {}
         for location, replica in current.items():
@@ -334,7 +334,7 @@ class Observer(object):
         return replicas
 
     def _directions(self, shard_range):
-        # type: (Range) -> List[Tuple[str, str]]
+        # type: (Range) -> list[tuple[str, str]]
         """Return source and target of each pair to compare in a range."""
         directions = []
         for source, target in itertools.product(shard_range.nodes, repeat=2):
@@ -344,7 +344,7 @@ class Observer(object):
         return directions
 
     def _lower_to_last_change(self, pairs):
-        # type: (List[Pair]) -> List[Pair]
+        # type: (list[Pair]) -> list[Pair]
         """Return the pairs, with wanted lowered to the source's last document change where one of its pairs lags.
 
         The update sequence also counts changes such as those of _security, which no checkpoint ever reaches.
@@ -364,7 +364,7 @@ def _goal(pair):
 
 
 def _progress(shard_range, source_node, target_node, replicas, checkpoints):
-    # type: (Range, str, str, Dict[Location, Replica], Dict[Location, List[Json]]) -> Pair
+    # type: (Range, str, str, dict[Location, Replica], dict[Location, list[Json]]) -> Pair
     """Return how far one replica has pushed its changes to another. The lower of their two checkpoints counts."""
     source_location = Location(source_node, shard_range.shard)
     target_location = Location(target_node, shard_range.shard)
@@ -380,7 +380,7 @@ def _progress(shard_range, source_node, target_node, replicas, checkpoints):
 
 
 def _checkpointed_seq(checkpoints, source, target):
-    # type: (List[Json], Replica, Replica) -> int
+    # type: (list[Json], Replica, Replica) -> int
     """Return the highest sequence of the source that one side has checkpointed for the target, or 0."""
     # The uuids must match too: a recreated replica has the same name.
     pair = (source.node, source.uuid, target.node, target.uuid)
@@ -392,7 +392,7 @@ def _checkpointed_seq(checkpoints, source, target):
 
 
 def _with_identities(maps, identities):
-    # type: (ShardMaps, Set[str]) -> ShardMaps
+    # type: (ShardMaps, set[str]) -> ShardMaps
     """Return the maps of the databases that have one of the identities."""
     return {database: ranges for database, ranges in maps.items() if _identity(ranges) in identities}
 
@@ -412,8 +412,8 @@ def _identity_of_shard(shard):
 
 
 def _databases_with_differing_maps(maps_of_nodes):
-    # type: (List[ShardMaps]) -> List[str]
-    databases = set()  # type: Set[str]
+    # type: (list[ShardMaps]) -> list[str]
+    databases = set()  # type: set[str]
     for maps in maps_of_nodes:
         databases.update(maps)
     differing = []
@@ -425,7 +425,7 @@ def _databases_with_differing_maps(maps_of_nodes):
 
 
 def watch(observer, limit, interval, clock, sleep, is_continued=False):
-    # type: (Observer, float, float, Callable[[], float], Callable[[float], Any], bool) -> Observation
+    # type: (Observer, float, float, t.Callable[[], float], t.Callable[[float], t.Any], bool) -> Observation
     """Poll until all replicas are in sync or limit seconds have passed, and return the last observation."""
     start = clock()
     deadline = start + limit
@@ -443,7 +443,7 @@ def watch(observer, limit, interval, clock, sleep, is_continued=False):
 
 
 def compare(params, connect, check_mode, clock, sleep):
-    # type: (Json, Callable[[Json], Any], bool, Callable[[], float], Callable[[float], Any]) -> Json
+    # type: (Json, t.Callable[[Json], t.Any], bool, t.Callable[[], float], t.Callable[[float], t.Any]) -> Json
     """Return the result of cloudant_sync."""
     start = clock()
     if not params["nodes"]:
@@ -479,6 +479,6 @@ def _time_limit(params, check_mode):
 
 
 def _node(target, connect, clock, sleep):
-    # type: (Json, Callable[[Json], Any], Callable[[], float], Callable[[float], Any]) -> Node
+    # type: (Json, t.Callable[[Json], t.Any], t.Callable[[], float], t.Callable[[float], t.Any]) -> Node
     client = PatientClient(connect(target), clock, sleep)
     return Node(client, target["host"], target["port"], target["name"])

@@ -8,8 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t  # noqa: F401
 from ..._service import rule
-from ..._typing import Any, Dict, Optional  # noqa: F401
 
 PATHS = (
     "/",
@@ -25,7 +25,7 @@ ACCESS_BY_STATUS = {200: rule.ALLOWED, 401: rule.REFUSED, 403: rule.REFUSED}
 
 
 def observe(client, settings):
-    # type: (Any, Optional[Dict[str, str]]) -> Dict[str, Dict[str, str]]
+    # type: (t.Any, t.Optional[dict[str, str]]) -> dict[str, dict[str, str]]
     """Return the kinds anonymous, tls and administrators. settings is by "section/key", or None if they are unknown.
 
     A path that the version lacks is left out. So are the administrators of a server without any, where everyone is one.

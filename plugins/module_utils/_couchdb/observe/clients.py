@@ -23,6 +23,7 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._clients import log_tail
 from ..._clients.behavior import Call, traits_of
 from ..._clients.reader import Reader, log_source
@@ -31,7 +32,6 @@ from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
 from ..._stdlib import unquote_plus
-from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY
 from ..api.api import url_path
 from ..api.transport import MARK
@@ -78,7 +78,7 @@ COUNTERS = {
 
 
 def parse(tail, since, own_user, has_node_port):
-    # type: (log_tail.Tail, float, Optional[str], bool) -> Tally
+    # type: (log_tail.Tail, float, t.Optional[str], bool) -> Tally
     """Return the uses in a log since a time. A tail has its newest line first."""
     tally = Tally()
     own_refused_ids = set()
@@ -114,7 +114,7 @@ def parse(tail, since, own_user, has_node_port):
 
 
 def _traits(request, use):
-    # type: (Any, Dict[str, str]) -> List[str]
+    # type: (t.Any, dict[str, str]) -> list[str]
     """Return the rows of the behavior table for a match of REQUEST."""
     _address, _user, method, target, status = request.groups()
 
@@ -128,7 +128,7 @@ def _traits(request, use):
 
 
 def _use(message, own_user, has_node_port):
-    # type: (str, Optional[str], bool) -> Optional[Dict[str, str]]
+    # type: (str, t.Optional[str], bool) -> t.Optional[dict[str, str]]
     """Return endpoint, address, user and refusal as far as a message has them, or None if it shows no client."""
     failure = FAILED_LOGIN.match(message)
     if failure:
@@ -176,7 +176,7 @@ class CouchdbReader(Reader):
     """settings: the running server's, by section and key. own_user: the administrator that the collection uses."""
 
     def __init__(self, process, client, settings, own_user):
-        # type: (Dict[str, Any], Any, Dict[Tuple[str, str], str], Optional[str]) -> None
+        # type: (dict[str, t.Any], t.Any, dict[tuple[str, str], str], t.Optional[str]) -> None
         super(CouchdbReader, self).__init__(process)
         self._client = client
         self._settings = settings
@@ -185,7 +185,7 @@ class CouchdbReader(Reader):
         self.has_traffic = len(client.membership()["cluster_nodes"]) == 1
 
     def read(self, since):
-        # type: (float) -> Dict[str, Any]
+        # type: (float) -> dict[str, t.Any]
         """Return the usage since a time: from the log, with the counters if the log does not show all requests."""
         has_node_port = not NODE_PROXY.applies_to(self._client.api())
         log_level = self._settings.get(("log", "level"), "info")
@@ -205,11 +205,11 @@ class CouchdbReader(Reader):
         return new_usage(uses, [log_source(log.tail, since)], log.tally.gaps, self._horizons(log.tail, since))
 
     def _usage_with_counters(self, uses, gap):
-        # type: (List[Dict[str, Any]], str) -> Dict[str, Any]
+        # type: (list[dict[str, t.Any]], str) -> dict[str, t.Any]
         return new_usage(uses + self.counters(), [self.counter_source()], [gap])
 
     def _horizons(self, tail, since):
-        # type: (log_tail.Tail, float) -> List[Dict[str, Any]]
+        # type: (log_tail.Tail, float) -> list[dict[str, t.Any]]
         """Return where the log begins, if that is too late to cover the time since then."""
         horizon = tail.horizon(since)
         # A log that is older than the first database covers the node's whole life.
@@ -218,7 +218,7 @@ class CouchdbReader(Reader):
         return []
 
     def _tail(self, since):
-        # type: (float) -> Optional[log_tail.Tail]
+        # type: (float) -> t.Optional[log_tail.Tail]
         """Return the end of the server's log, or None if it goes to syslog or cannot be found."""
         writer = self._settings.get(("log", "writer"), "stderr")
         if writer == "syslog":
@@ -239,7 +239,7 @@ class CouchdbReader(Reader):
         shards = os.path.join(database_dir, "shards")
         if not os.path.isdir(shards):
             return 0
-        errors = []  # type: List[OSError]
+        errors = []  # type: list[OSError]
         oldest = time.time()
         for _directory, _subdirectories, names in os.walk(shards, onerror=errors.append):
             for name in names:
@@ -249,7 +249,7 @@ class CouchdbReader(Reader):
         return 0 if errors else oldest
 
     def counters(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return a use for each endpoint of COUNTERS whose counters are above 0."""
         stats = self._client.find("/_node/_local/_stats/couchdb/httpd?flush=true") or {}
         uses = []
@@ -260,7 +260,7 @@ class CouchdbReader(Reader):
         return uses
 
     def _without_unknown_users(self, uses):
-        # type: (List[Dict[str, Any]]) -> List[Dict[str, Any]]
+        # type: (list[dict[str, t.Any]]) -> list[dict[str, t.Any]]
         """Return the uses without the failed logins of unknown users."""
         # Those cannot be locked out, and the name may be a password.
         known_users = {use["user"] for use in uses if not use["refusal"]}
@@ -273,7 +273,7 @@ class CouchdbReader(Reader):
         return [use for use in uses if use["endpoint"] != LOGIN or use["user"] in known_users]
 
     def _existing_users(self, names):
-        # type: (List[str]) -> List[str]
+        # type: (list[str]) -> list[str]
         """Return the names that have a document in the authentication database."""
         database = self._settings.get(("chttpd_auth", "authentication_db"), "_users")
         path = url_path(database, "_all_docs") + "?include_docs=true"

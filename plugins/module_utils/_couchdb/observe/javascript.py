@@ -10,8 +10,8 @@ __metaclass__ = type
 
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import name_list
-from ..._typing import Any, Dict, List  # noqa: F401
 
 BUILT_IN = ("_design/_auth", "_design/_replicator")
 """The server writes these itself."""
@@ -28,12 +28,12 @@ class Survey(object):
 
     def __init__(self):
         # type: () -> None
-        self._with_views = []  # type: List[str]
-        self._with_functions = []  # type: List[str]
-        self._with_legacy_syntax = []  # type: List[str]
+        self._with_views = []  # type: list[str]
+        self._with_functions = []  # type: list[str]
+        self._with_legacy_syntax = []  # type: list[str]
 
     def add(self, database, designs):
-        # type: (str, Dict[str, Dict[str, Any]]) -> None
+        # type: (str, dict[str, dict[str, t.Any]]) -> None
         for design_id, design in sorted(designs.items()):
             language = u"{0}".format(design.get("language") or "javascript")
             # This includes coffeescript, and javascript with the name of an engine.
@@ -48,7 +48,7 @@ class Survey(object):
                 self._with_legacy_syntax.append(name)
 
     def result(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return a text that names those with views, one for those with other functions, and all with legacy syntax."""
         return {
             "views": name_list(self._with_views, NAMED),
@@ -58,7 +58,7 @@ class Survey(object):
 
 
 def _has_legacy_syntax(code):
-    # type: (Any) -> bool
+    # type: (t.Any) -> bool
     """code: a function, or an object of them."""
     if isinstance(code, dict):
         return any(_has_legacy_syntax(member) for member in code.values())
@@ -66,7 +66,7 @@ def _has_legacy_syntax(code):
 
 
 def _has_functions(design):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     rewrites = design.get("rewrites")
     if rewrites and not isinstance(rewrites, list):  # a list has rules, and no code
         return True

@@ -21,13 +21,13 @@ import json
 import re
 import time
 
+from ... import _annotations as t
 from ..._service import rule
 from ..._service.observer import digest
-from ..._typing import Any, Dict, List  # noqa: F401
 from ..._version_rules.couchdb import JOB_STATISTICS, SCHEDULER
 from ..api.paging import documents
 
-Json = Dict[str, Any]
+Json = t.Dict[str, t.Any]
 
 
 PREFIX = "the replication "
@@ -50,7 +50,7 @@ After others, such as those that the node's own restart causes, a job backs off 
 
 
 def observe_started(client, baseline, deadline, clock=time):
-    # type: (Any, Json, float, Any) -> Json
+    # type: (t.Any, Json, float, t.Any) -> Json
     """Return observe() once the jobs that had started in the baseline have tried to connect, or at a time of day."""
     awaited = set(baseline.get("jobs", ())).difference(baseline.get("starting_jobs", ()))
     while True:
@@ -61,7 +61,7 @@ def observe_started(client, baseline, deadline, clock=time):
 
 
 def observe(client):
-    # type: (Any) -> Json
+    # type: (t.Any) -> Json
     """Return jobs, unchecked, starting_jobs, and job_documents with a digest of what the client wrote into each.
 
     A job is named after its document, because it moves between the nodes.
@@ -81,7 +81,7 @@ def observe(client):
 
 
 def _transient_job_ids(client):
-    # type: (Any) -> List[str]
+    # type: (t.Any) -> list[str]
     """Return the continuous jobs without a document that run on this node."""
     if not SCHEDULER.applies_to(client.api()):
         return []
@@ -94,9 +94,9 @@ def _transient_job_ids(client):
 
 
 def _add_jobs_of_database(observation, client, database):
-    # type: (Json, Any, str) -> None
+    # type: (Json, t.Any, str) -> None
     has_scheduler = SCHEDULER.applies_to(client.api())
-    entries = {}  # type: Dict[str, Json]
+    entries = {}  # type: dict[str, Json]
     if has_scheduler:
         entries = client.replications(database)
     for document in documents(client, database):
@@ -120,7 +120,7 @@ def _add_jobs_of_database(observation, client, database):
 
 
 def _is_starting(entry, version):
-    # type: (Json, Any) -> bool
+    # type: (Json, t.Any) -> bool
     """Return whether a scheduler entry is that of a job that is about to connect."""
     if entry.get("state") == "running":
         # A job is "running" also while it sleeps for startup_jitter. Statistics appear seconds after it connects.
@@ -143,7 +143,7 @@ def state(document, entry):
 
 
 def was_deleted(client, job):
-    # type: (Any, str) -> bool
+    # type: (t.Any, str) -> bool
     """Return whether there is evidence that a client deleted a job's document, or that the job has completed."""
     database, document_id = DATABASE_AND_ID.findall(job[len(PREFIX) :])[0]
     if client.was_deleted(database, document_id):
@@ -153,6 +153,6 @@ def was_deleted(client, job):
 
 
 def after_restart(now):
-    # type: (Json) -> Dict[str, str]
+    # type: (Json) -> dict[str, str]
     """Return the jobs of an observation that survive a restart: those with a document."""
     return {name: job_state for name, job_state in now["jobs"].items() if name in now["job_documents"]}

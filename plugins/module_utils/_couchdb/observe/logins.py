@@ -10,12 +10,12 @@ __metaclass__ = type
 
 import re
 
-from ..._typing import Any, Dict, Tuple  # noqa: F401
+from ... import _annotations as t
 from ..._version_rules.couchdb import READS_BOTH, TABLE, WRAPPED_HASHES
 from ..api.api import url_path
 from ..api.paging import documents
 
-Version = Tuple[int, ...]
+Version = t.Tuple[int, ...]
 
 UNREADABLE = u"hashed with {0}, which needs CouchDB {1[0]}.{1[1]}"
 SHA2_HASH = re.compile(r"-pbkdf2:(sha\d+)-")
@@ -29,7 +29,7 @@ def reads_fewer(version, other):
 
 
 def of_administrators(settings, version):
-    # type: (Dict[Tuple[str, str], str], Version) -> Dict[str, str]
+    # type: (dict[tuple[str, str], str], Version) -> dict[str, str]
     """Return the reason for each administrator whose hash a version cannot check."""
     if READS_BOTH.applies_to(version):
         return {}
@@ -45,7 +45,7 @@ def of_administrators(settings, version):
 
 
 def of_users(client, database, version):
-    # type: (Any, str, Version) -> Dict[str, str]
+    # type: (t.Any, str, Version) -> dict[str, str]
     """Return the reason for each user whose hash a version cannot check. A missing database has no users."""
     if client.find(url_path(database)) is None:
         return {}

@@ -22,6 +22,7 @@ import os
 import re
 import time
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._evidence import not_checked
 from ..._host import procfs, restart
@@ -31,7 +32,6 @@ from ..._packages import staging
 from ..._runtime.current import runtime
 from ..._service import rule
 from ..._service.observer import Observer, conceal, concealed, digest
-from ..._typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401
 from ..._version_rules.couchdb import LAST_KEY_WINS, LOCAL_ALIAS, NO_DELETION, READS_BOTH
 from ..api.client import connect_locally
 from ..config import config, defaults, erlang, ini, live_file, ports
@@ -42,9 +42,9 @@ from . import javascript, jobs, logins, peruser, search
 from .clients import CouchdbReader
 from .reads import CouchdbReads
 
-Settings = Dict[Tuple[str, str], str]
-Version = Tuple[int, ...]
-Json = Dict[str, Any]
+Settings = t.Dict[t.Tuple[str, str], str]
+Version = t.Tuple[int, ...]
+Json = t.Dict[str, t.Any]
 
 PUBLIC_PATHS = ("/", "/_up")
 ADMINISTRATOR_PATHS = ("/_all_dbs", "/_active_tasks")
@@ -90,15 +90,15 @@ class CloudantObserver(Observer):
         self._jobs_deadline = time.time() + jobs.START_SECONDS
 
     def config_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return []
 
     def parts(self):
-        # type: () -> List[Tuple[str, Callable[[], Json]]]
+        # type: () -> list[tuple[str, t.Callable[[], Json]]]
         return [("configuration", self._configuration), ("anonymous", self._anonymous), ("jobs", self._jobs)]
 
     def tls_ports(self, observation):
-        # type: (Json) -> List[int]
+        # type: (Json) -> list[int]
         # The plain port is left out, because it does not answer a handshake until the timeout.
         port = observation.get("settings", {}).get("[ssl] port", str(ports.TLS_PORT))
         if not port.isdigit():
@@ -157,7 +157,7 @@ class CloudantObserver(Observer):
         )
 
     def _unless_in_maintenance(self, observe):
-        # type: (Callable[[], Json]) -> Json
+        # type: (t.Callable[[], Json]) -> Json
         """Return the kinds that observe() finds, or defer them to the comparison in service."""
         # A node in maintenance mode may be unable to read databases.
         if self._is_in_maintenance():
@@ -197,11 +197,11 @@ class CouchdbObserver(CloudantObserver):
     # Observing
 
     def parts(self):
-        # type: () -> List[Tuple[str, Callable[[], Json]]]
+        # type: () -> list[tuple[str, t.Callable[[], Json]]]
         return super(CouchdbObserver, self).parts() + [("logins", self._logins), ("features", self._features)]
 
     def config_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return [self._vm_args_path()]
 
     def client_reader(self, observation):
@@ -249,13 +249,13 @@ class CouchdbObserver(CloudantObserver):
         return reported
 
     def _arguments(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         if not self.processes:
             return []
         return erlang.command_line(self.processes[0]["pid"])
 
     def _environment(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the server's Erlang variables as settings, except those whose flags are part of its arguments."""
         if not self.processes:
             return {}
@@ -298,7 +298,7 @@ class CouchdbObserver(CloudantObserver):
     # Predicting
 
     def restart_findings(self):
-        # type: () -> List[Json]
+        # type: () -> list[Json]
         return peruser.findings(self.client, self._saved_settings())
 
     def predict(self, now):
@@ -341,11 +341,11 @@ class CouchdbObserver(CloudantObserver):
         return ini.effective([texts.default_ini] + texts.others, self.client.api())
 
     def pending_differences(self, now):
-        # type: (Json) -> List[rule.Difference]
+        # type: (Json) -> list[rule.Difference]
         return rule.differences(now, concealed(self.predict(now)), self.same) + self._pending_passwords()
 
     def _pending_passwords(self):
-        # type: () -> List[rule.Difference]
+        # type: () -> list[rule.Difference]
         """Return the administrators whose password is another in the files. The run cannot follow a change of its own."""
         differences = []
         for name, saved in sorted(self._saved_settings().items()):
@@ -362,7 +362,7 @@ class CouchdbObserver(CloudantObserver):
         return differences
 
     def files_read_at_start(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return vm.args and the TLS files. The server itself edits the ini files."""
         home = os.path.dirname(self.etc.rstrip("/"))
         paths = self.config_files()
@@ -391,7 +391,7 @@ class CouchdbObserver(CloudantObserver):
         return ""
 
     def _next_erlang_settings(self, now):
-        # type: (Json) -> Dict[str, str]
+        # type: (Json) -> dict[str, str]
         """Return the arguments and variables of the next start, with pending edits of vm.args."""
         settings = {name: value for name, value in now["settings"].items() if not _is_ini_label(name)}
         if not self.processes:
@@ -422,7 +422,7 @@ class CouchdbObserver(CloudantObserver):
         return prediction
 
     def _next_tls_failures(self, settings):
-        # type: (Settings) -> Dict[str, str]
+        # type: (Settings) -> dict[str, str]
         """Return the failure of the TLS port if the server's user cannot read one of its files, and otherwise {}."""
         port = ports.tls_port(settings)
         if not port:
@@ -448,7 +448,7 @@ class CouchdbObserver(CloudantObserver):
     # Explaining differences
 
     def expected(self, after, announced):
-        # type: (Json, List[Json]) -> Tuple[Json, List[Json]]
+        # type: (Json, list[Json]) -> tuple[Json, list[Json]]
         """Return the baseline, and the announcements plus the features that an older version may lack."""
         return self.baseline, announced + search.left_behind(self.baseline, self.client.api())
 
@@ -476,7 +476,7 @@ class CouchdbObserver(CloudantObserver):
         return search.was_edited(self.client, index)
 
     def _edited_keys(self, after):
-        # type: (Json) -> Set[str]
+        # type: (Json) -> set[str]
         """Return the keys that were changed in the ini files, or only in the server's memory."""
         if "configured" not in self.baseline or "configured" not in after:
             return set()
@@ -504,7 +504,7 @@ class CouchdbObserver(CloudantObserver):
 
 
 def _erlang_variables(process):
-    # type: (Json) -> Dict[str, str]
+    # type: (Json) -> dict[str, str]
     return procfs.environment(process["pid"], "ERL_") or {}
 
 
@@ -521,7 +521,7 @@ def _defaults_not_checked():
 
 
 def _keys_by_file(paths):
-    # type: (List[str]) -> Dict[str, List[str]]
+    # type: (list[str]) -> dict[str, list[str]]
     """Return the keys that each ini file sets. A file without any is left out."""
     keys_by_file = {}
     for path in paths:
@@ -532,7 +532,7 @@ def _keys_by_file(paths):
 
 
 def _administrators(settings):
-    # type: (Settings) -> Dict[str, str]
+    # type: (Settings) -> dict[str, str]
     """Return the kind administrators, which has their names without their hashes."""
     administrators = {}
     for (section, name), value in settings.items():
@@ -542,7 +542,7 @@ def _administrators(settings):
 
 
 def _labelled(settings):
-    # type: (Settings) -> Dict[str, str]
+    # type: (Settings) -> dict[str, str]
     """Return settings by "[section] key", without NOT_SETTINGS and the maintenance flag. JWT keys are concealed."""
     labelled = {}
     for name, value in settings.items():
@@ -554,7 +554,7 @@ def _labelled(settings):
 
 
 def _with_deletions(settings, texts, version):
-    # type: (Settings, List[str], Version) -> Settings
+    # type: (Settings, list[str], Version) -> Settings
     """Return the settings, plus DELETED for each key that they lack because a later file unsets it in this version."""
     # The default does not describe such a key, because default.ini may only have an example.
     deleted = set(ini.effective(texts, NO_DELETION.at)) - set(ini.effective(texts, version))
@@ -577,12 +577,12 @@ def _described(settings, default_ini, version):
 
 
 def _without(settings, names):
-    # type: (Settings, List[Tuple[str, str]]) -> Settings
+    # type: (Settings, list[tuple[str, str]]) -> Settings
     return {name: value for name, value in settings.items() if name not in names}
 
 
 def _next_access(observed, running, next_server):
-    # type: (Dict[str, str], Server, Server) -> Dict[str, str]
+    # type: (dict[str, str], Server, Server) -> dict[str, str]
     """Return the anonymous access as observed, except where other settings or another version change it."""
     access = dict(observed)
     for path in ANONYMOUS_PATHS:

@@ -14,13 +14,13 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list, problem_of
 from ..._evidence import finding, unknown
 from ..._host.store import native
-from ..._typing import Any, Dict, Iterator, List, Tuple  # noqa: F401
 from ..api.api import url_path
 
-Settings = Dict[Tuple[str, str], str]
+Settings = t.Dict[t.Tuple[str, str], str]
 
 FINDING = "peruser-stalls"
 USER_PREFIX = "org.couchdb.user:"
@@ -29,7 +29,7 @@ LISTED = 50
 
 
 def findings(client, settings):
-    # type: (Any, Settings) -> List[Dict[str, Any]]
+    # type: (t.Any, Settings) -> list[dict[str, t.Any]]
     """Return a blocker that names the users, given the settings of the next start."""
     if settings.get(("couch_peruser", "enable")) != "true" or settings.get(("couch_peruser", "delete_dbs")) == "true":
         return []
@@ -54,7 +54,7 @@ def findings(client, settings):
 
 
 def _missing_databases(client, settings):
-    # type: (Any, Settings) -> Dict[str, str]
+    # type: (t.Any, Settings) -> dict[str, str]
     """Return the database of each deleted user that has none."""
     # Unlike the logins, couch_peruser does not read [chttpd_auth].
     users_database = settings.get(("couch_httpd_auth", "authentication_db"), "_users")
@@ -72,7 +72,7 @@ def _missing_databases(client, settings):
 
 
 def _deleted_users(client, database):
-    # type: (Any, str) -> Iterator[str]
+    # type: (t.Any, str) -> t.Iterator[str]
     since = "0"
     while True:
         query = "?limit={0}&seq_interval={0}&since={1}".format(PAGE, since)

@@ -19,15 +19,15 @@ __metaclass__ = type
 import json
 import re
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._host.store import native
 from ..._service import answers
-from ..._typing import Any, Dict, Iterator, List, Set  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY
 from ..api.api import url_path
 from ..api.names import is_cluster_local
 
-Request = Dict[str, Any]
+Request = t.Dict[str, t.Any]
 
 LISTED = 1000
 """So many databases are compared."""
@@ -45,11 +45,11 @@ class CouchdbReads(answers.Source):
     """A request is {"last": NAME} for the databases up to that one, or {"database": NAME, "ids": [...]}."""
 
     def __init__(self, client):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self._client = client
 
     def choose(self):
-        # type: () -> Iterator[answers.Read]
+        # type: () -> t.Iterator[answers.Read]
         """Yield the reads. If a database cannot be read, yield the others and then raise the last error."""
         names = self._databases(LISTED)
         if not names:
@@ -71,7 +71,7 @@ class CouchdbReads(answers.Source):
             raise failure
 
     def _databases(self, limit):
-        # type: (int) -> List[str]
+        # type: (int) -> list[str]
         """Return the sorted names of the first databases, without those that a cluster keeps for itself."""
         names = native(self._client.request("GET", "/_all_dbs?limit={0}".format(limit)))
         if not isinstance(names, list):
@@ -79,8 +79,8 @@ class CouchdbReads(answers.Source):
         return sorted(name for name in names if not is_cluster_local(name))
 
     def _ids_at_both_ends(self, database):
-        # type: (str) -> List[str]
-        ids = set()  # type: Set[str]
+        # type: (str) -> list[str]
+        ids = set()  # type: set[str]
         for descending in ("false", "true"):
             query = "?limit={0}&descending={1}".format(DOCUMENTS, descending)
             listing = self._client.find(url_path(database, "_all_docs") + query)
@@ -89,14 +89,14 @@ class CouchdbReads(answers.Source):
         return sorted(ids)
 
     def _rows(self, listing):
-        # type: (Any) -> List[Dict[str, Any]]
+        # type: (t.Any) -> list[dict[str, t.Any]]
         """Return the rows of a response to _all_docs. Fail if it is something else."""
         if not isinstance(listing, dict) or "rows" not in listing:
             raise FleetError("{0} does not answer _all_docs with rows".format(self._client.url))
         return list(native(listing["rows"]))
 
     def ask(self, request):
-        # type: (Request) -> Dict[str, str]
+        # type: (Request) -> dict[str, str]
         """Return "listed" for each database, or the current revision of each document, which can be a tombstone."""
         if _lists_databases(request):
             return {name: "listed" for name in self._databases(LISTED_WITH_NEW) if name <= request["last"]}
@@ -104,7 +104,7 @@ class CouchdbReads(answers.Source):
         return {row["id"]: row["value"]["rev"] for row in self._rows(listing) if row.get("value")}
 
     def mark(self, request):
-        # type: (Request) -> Dict[str, Any]
+        # type: (Request) -> dict[str, t.Any]
         """Return the incarnation and the count of purges of a request's database."""
         if _lists_databases(request):
             return {}
@@ -112,13 +112,13 @@ class CouchdbReads(answers.Source):
         return {"incarnation": self._incarnations([database]).get(database), "purges": self._purges(database)}
 
     def explain(self, recorded, loss):
-        # type: (Dict[str, Any], answers.Loss) -> str
+        # type: (dict[str, t.Any], answers.Loss) -> str
         if self._is_by_client(recorded, loss):
             return answers.BY_CLIENT
         return answers.UNEXPLAINED
 
     def _is_by_client(self, recorded, loss):
-        # type: (Dict[str, Any], answers.Loss) -> bool
+        # type: (dict[str, t.Any], answers.Loss) -> bool
         """Return whether clients caused a loss. Only a replaced database also explains a read that failed."""
         request = recorded["request"]
         if _lists_databases(request):
@@ -128,12 +128,12 @@ class CouchdbReads(answers.Source):
         return not loss.error and self._were_edited(request["database"], recorded, loss)
 
     def _were_deleted(self, databases):
-        # type: (List[str]) -> bool
+        # type: (list[str]) -> bool
         incarnations = self._incarnations(databases)
         return all(incarnations.get(database) == DELETED for database in databases)
 
     def _was_replaced(self, database, mark):
-        # type: (str, Dict[str, Any]) -> bool
+        # type: (str, dict[str, t.Any]) -> bool
         """Return whether a client has deleted a database, and perhaps created it again."""
         earlier = mark["incarnation"]
         now = self._incarnations([database]).get(database)
@@ -144,7 +144,7 @@ class CouchdbReads(answers.Source):
         return earlier != now
 
     def _were_edited(self, database, recorded, loss):
-        # type: (str, Dict[str, Any], answers.Loss) -> bool
+        # type: (str, dict[str, t.Any], answers.Loss) -> bool
         """Return whether clients purged the missing documents, and updated, deleted or purged the changed ones."""
         if loss.missing and not self._has_new_purges(database, recorded["mark"]):
             return False
@@ -159,7 +159,7 @@ class CouchdbReads(answers.Source):
         return self._has_new_purges(database, recorded["mark"])
 
     def _has_new_purges(self, database, mark):
-        # type: (str, Dict[str, Any]) -> bool
+        # type: (str, dict[str, t.Any]) -> bool
         return self._purges(database) > mark["purges"]
 
     def _purges(self, database):
@@ -173,7 +173,7 @@ class CouchdbReads(answers.Source):
         return int(number.group(0))
 
     def _incarnations(self, databases):
-        # type: (List[str]) -> Dict[str, str]
+        # type: (list[str]) -> dict[str, str]
         """Return the incarnation of each database that the shard map knows.
 
         That is DELETED, or the suffix of its shards, which holds its creation time.

@@ -18,8 +18,8 @@ __metaclass__ = type
 
 import collections
 
+from ... import _annotations as t  # noqa: F401
 from ..._clients.behavior import Across, AnyOf, Row, Sign
-from ..._typing import Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules import couchdb as rules
 
 Route = collections.namedtuple("Route", ["since", "until", "restricted", "instead"])
@@ -52,12 +52,12 @@ UNCHANGED = {
 
 
 def _route(since=(), instead="", until=None, restricted=None):
-    # type: (Tuple[int, ...], str, Optional[Tuple[int, ...]], Optional[Tuple[int, ...]]) -> Route
+    # type: (tuple[int, ...], str, t.Optional[tuple[int, ...]], t.Optional[tuple[int, ...]]) -> Route
     return Route(since, until, restricted, instead)
 
 
 def _unchanged_routes():
-    # type: () -> Dict[str, Route]
+    # type: () -> dict[str, Route]
     routes = {}
     for prefix, names in UNCHANGED.items():
         for name in names.split():
@@ -189,7 +189,7 @@ BEHAVIOR = [
 
 
 def exists(route, version):
-    # type: (Route, Tuple[int, ...]) -> bool
+    # type: (Route, tuple[int, ...]) -> bool
     """Return whether a version serves a route, if only to administrators."""
     if version < route.since:
         return False
@@ -213,7 +213,7 @@ def endpoint(method, path):
 
 
 def _node_endpoint(parts):
-    # type: (List[str]) -> str
+    # type: (list[str]) -> str
     """Return the key in ROUTES for the parts of a path that follow /_node/NODE. The longer match wins."""
     for length in (2, 1):
         name = "/_node/NODE/" + "/".join(parts[:length])
@@ -223,7 +223,7 @@ def _node_endpoint(parts):
 
 
 def _database_endpoint(method, parts):
-    # type: (str, List[str]) -> str
+    # type: (str, list[str]) -> str
     """Return the key in ROUTES for the parts of a path that follow the database."""
     if not parts:
         return WRITE if method == "POST" else DATABASE

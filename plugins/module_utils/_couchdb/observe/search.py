@@ -15,15 +15,15 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list
 from ..._service import rule
-from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import CLOUSEAU, NOUVEAU
 from ..compare import view_digest
 from ..compare.view_digest import SERVICES, index_path
 from .javascript import Survey  # noqa: F401
 
-Indexes = Dict[str, Dict[str, str]]
+Indexes = t.Dict[str, t.Dict[str, str]]
 
 SERVICE_RULES = {"search": CLOUSEAU, "nouveau": NOUVEAU}
 """The versions that can use each search service, by its feature."""
@@ -46,7 +46,7 @@ NOUVEAU_START_SECONDS = 60
 
 
 def find(client, databases, survey=None):
-    # type: (Any, List[str], Optional[Survey]) -> Indexes
+    # type: (t.Any, list[str], t.Optional[Survey]) -> Indexes
     """Return feature, database, path, design document and revision of each search index, by its name in messages.
 
     A survey gets the design documents too, which saves a request for each database.
@@ -60,7 +60,7 @@ def find(client, databases, survey=None):
 
 
 def _find_in_database(client, database, survey):
-    # type: (Any, str, Optional[Survey]) -> Indexes
+    # type: (t.Any, str, t.Optional[Survey]) -> Indexes
     designs = client.designs(database)
     if survey:
         survey.add(database, designs)
@@ -83,7 +83,7 @@ def _find_in_database(client, database, survey):
 
 
 def observe(client, earlier):
-    # type: (Any, Optional[Indexes]) -> Dict[str, Any]
+    # type: (t.Any, t.Optional[Indexes]) -> dict[str, t.Any]
     """Return features, and search_indexes with those that were queried.
 
     earlier has the baseline's indexes, of which those are queried that still exist. With None, this is the baseline.
@@ -101,7 +101,7 @@ def observe(client, earlier):
 
 
 def _indexes_to_query(client, listed_features, earlier):
-    # type: (Any, List[str], Optional[Indexes]) -> Indexes
+    # type: (t.Any, list[str], t.Optional[Indexes]) -> Indexes
     if earlier is not None:
         databases = sorted({index["database"] for index in earlier.values()})
         current = find(client, databases)
@@ -132,7 +132,7 @@ def _sample(indexes):
 
 
 def _query_indexes(client, indexes, listed_features):
-    # type: (Any, Indexes, List[str]) -> Dict[str, str]
+    # type: (t.Any, Indexes, list[str]) -> dict[str, str]
     """Return rule.RUNS or the failure for each index. A service that is not listed is not queried."""
     silent = set(SERVICES) - set(listed_features)
     states = {}
@@ -152,7 +152,7 @@ def _query_indexes(client, indexes, listed_features):
 
 
 def _http_status(client, path):
-    # type: (Any, str) -> Optional[int]
+    # type: (t.Any, str) -> t.Optional[int]
     """Return 200, the status of an error, or None without a response. Fail if the credentials are refused."""
     try:
         client.request("GET", path)
@@ -164,7 +164,7 @@ def _http_status(client, path):
 
 
 def start_seconds(baseline):
-    # type: (Dict[str, Any]) -> int
+    # type: (dict[str, t.Any]) -> int
     """Return how long the baseline's search services may take to answer again after a change."""
     # systemd does not wait for Nouveau's JVM.
     if FEATURE.format("nouveau") in baseline.get("features", ()):
@@ -173,7 +173,7 @@ def start_seconds(baseline):
 
 
 def was_edited(client, index):
-    # type: (Any, Dict[str, str]) -> bool
+    # type: (t.Any, dict[str, str]) -> bool
     """Return whether a tombstone or a later revision shows that a client removed an index of the baseline."""
     if "design" not in index:  # version 0.3.0 did not record it
         return False
@@ -189,7 +189,7 @@ def was_edited(client, index):
 
 
 def predict(now, target):
-    # type: (Dict[str, Any], Tuple[int, ...]) -> Dict[str, str]
+    # type: (dict[str, t.Any], tuple[int, ...]) -> dict[str, str]
     """Return the features without the indexes whose service a rollback's version lacks."""
     lost = set()
     for name, index in now["search_indexes"].items():
@@ -199,7 +199,7 @@ def predict(now, target):
 
 
 def left_behind(before, version):
-    # type: (Dict[str, Any], Tuple[int, ...]) -> List[Dict[str, str]]
+    # type: (dict[str, t.Any], tuple[int, ...]) -> list[dict[str, str]]
     """Announce that a version older than the baseline's may list fewer features.
 
     That excuses neither an index nor a search service that the version supports.
@@ -212,7 +212,7 @@ def left_behind(before, version):
 
 
 def findings(indexes, features):
-    # type: (Indexes, Dict[str, str]) -> List[Dict[str, str]]
+    # type: (Indexes, dict[str, str]) -> list[dict[str, str]]
     """Return a warning for each search service that has indexes."""
     warnings = []
     for feature, service in sorted(SERVICES.items()):

@@ -23,8 +23,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ... import _annotations as t
 from ..._errors import FleetError
-from ..._typing import Any, Collection, Dict, Optional, Tuple  # noqa: F401
 from ..._version_rules.couchdb import CHOICE_OF_ENGINE, CLUSTERING, LOCAL_ALIAS, NODE_VERSIONS, UNCLUSTERED_PREFIXES
 from ..api.api import url_path
 from ..api.client import release
@@ -37,8 +37,8 @@ from ..config.known_defaults import (
     Default,  # noqa: F401
 )
 
-Config = Dict[str, Dict[str, str]]
-Version = Tuple[int, ...]
+Config = t.Dict[str, t.Dict[str, str]]
+Version = t.Tuple[int, ...]
 
 ENGINE = "query_servers/javascript"
 
@@ -69,7 +69,7 @@ NUMBER_OR_SWITCH = re.compile(r"([\d.]+|true|false|infinity)$")
 
 
 def is_clustered(welcome):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether a server has cluster members. CouchDB 1 has none, but Cloudant has them in every version."""
     if release(welcome)["product"] == "cloudant":
         return True
@@ -78,7 +78,7 @@ def is_clustered(welcome):
 
 
 def read_config(client):
-    # type: (Any) -> Optional[Config]
+    # type: (t.Any) -> t.Optional[Config]
     """Return the response of _config, with its secrets, or None if the server does not expose it."""
     try:
         config = client.request("GET", _config_path(client))
@@ -91,7 +91,7 @@ def read_config(client):
 
 
 def _config_path(client):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     if LOCAL_ALIAS.applies_to(client.api()):
         return "/_node/_local/_config"
     if not is_clustered(client.welcome()):
@@ -101,7 +101,7 @@ def _config_path(client):
 
 
 def public(client, config):
-    # type: (Any, Config) -> Dict[str, str]
+    # type: (t.Any, Config) -> dict[str, str]
     """Return the effective settings and the JavaScript engine, without secrets."""
     settings = effective(config, client.api())
     settings[ENGINE] = _engine(client)
@@ -109,7 +109,7 @@ def public(client, config):
 
 
 def hidden_digests(config, key):
-    # type: (Config, str) -> Dict[str, str]
+    # type: (Config, str) -> dict[str, str]
     """Return a keyed digest of each value that is reported only as "set". Without the key, it allows no guessing."""
     names_with_default = {default.name for default in COMPARED}
     digests = {}
@@ -124,7 +124,7 @@ def hidden_digests(config, key):
 
 
 def effective(config, version):
-    # type: (Config, Version) -> Dict[str, str]
+    # type: (Config, Version) -> dict[str, str]
     """Return the settings in a _config response, completed with the defaults of an API version."""
     with_default = {default.name: _effective_value(default, config, version) for default in COMPARED}
     if "erlang" in config.get("native_query_servers", {}):
@@ -168,7 +168,7 @@ def _comparable(key, value):
 
 
 def _configured(config, keys_with_default):
-    # type: (Config, Collection[str]) -> Dict[str, str]
+    # type: (Config, t.Collection[str]) -> dict[str, str]
     """Return the values that are neither empty nor operational, under their current section names.
 
     In a former section, keys_with_default are left out, because _effective_value() decides whether they count.
@@ -196,7 +196,7 @@ def _is_shown(name, value):
 
 
 def _engine(client):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return the JavaScript engine with its version, or "unknown"."""
     if not CHOICE_OF_ENGINE.applies_to(client.api()):
         return "spidermonkey 1.8.5"

@@ -19,7 +19,6 @@ from ..._host import execution, files, links, procfs
 from ..._host.job import finish
 from ..._runtime.host import Launcher, Limits
 from ..._service.observer import SECRET_NAME
-from ..._typing import Dict, List, Tuple  # noqa: F401
 from ..config import erlang, live_file
 
 SECONDS = 90
@@ -47,7 +46,7 @@ SHOWN = 400
 
 
 def problem(pid, etc, settings):
-    # type: (int, str, Dict[Tuple[str, str], str]) -> str
+    # type: (int, str, dict[tuple[str, str], str]) -> str
     """Return why the next start would fail, or "". pid: the running server. settings: those of its ini files."""
     running = erlang.command_line(pid)
     environ = procfs.try_inspect(pid, "environ", procfs.variables) or {}
@@ -75,7 +74,7 @@ def problem(pid, etc, settings):
 
 
 def _isolating_text(home, settings):
-    # type: (str, Dict[Tuple[str, str], str]) -> str
+    # type: (str, dict[tuple[str, str], str]) -> str
     text = ISOLATING.format(home=home)
     for section in LISTENING:
         text += "[{0}]\nbind_address = 127.0.0.1\n".format(section)
@@ -85,7 +84,7 @@ def _isolating_text(home, settings):
 
 
 def _own_arguments(vm_args):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the arguments of vm.args that the test keeps."""
     arguments = erlang.next_arguments(vm_args, {})
     kept = []
@@ -96,7 +95,7 @@ def _own_arguments(vm_args):
 
 
 def _outcome(launcher, home, argv, environ, settings):
-    # type: (Launcher, str, List[str], Dict[str, str], Dict[Tuple[str, str], str]) -> str
+    # type: (Launcher, str, list[str], dict[str, str], dict[tuple[str, str], str]) -> str
     """Run the server until it exits, and return its problem or ""."""
     log = os.path.join(home, "log")
     with links.create(log) as output:
@@ -112,7 +111,7 @@ def _outcome(launcher, home, argv, environ, settings):
 
 
 def _without_secrets(text, settings):
-    # type: (str, Dict[Tuple[str, str], str]) -> str
+    # type: (str, dict[tuple[str, str], str]) -> str
     for (section, key), value in settings.items():
         if value and (section in ("admins", "jwt_keys") or SECRET_NAME.search(key)):
             text = text.replace(value, procfs.MASK)

@@ -11,14 +11,14 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list
-from ..._typing import Any, Callable, Dict, List, Set  # noqa: F401
 from ..._version_rules.couchdb import SCHEDULER
 from ..api import names
 from ..api.client import Client  # noqa: F401
 from . import job_progress, jobs
 
-Json = Dict[str, Any]
+Json = t.Dict[str, t.Any]
 
 WITHOUT_DOCUMENT = (
     u"The job {0} has no document, and so was not restarted. Unless you have done so, cancel it, and start it again"
@@ -27,19 +27,19 @@ WITHOUT_DOCUMENT = (
 
 
 def restart(client, origins, params, check_mode, pause):
-    # type: (Client, List[str], Json, bool, Callable[[], bool]) -> Json
+    # type: (Client, list[str], Json, bool, t.Callable[[], bool]) -> Json
     """Return the result of couchdb_replication with state=restarted. origins: those of the restored server."""
     patterns = params["databases"] or [params["database"]]
     mark = params["restart_id"]
 
     def matches(job_id, endpoints):
-        # type: (str, List[jobs.Endpoint]) -> bool
+        # type: (str, list[jobs.Endpoint]) -> bool
         is_known = job_id[: jobs.SHORT_ID] in params["job_ids"]
         databases = [end.database for end in endpoints if is_known or end.origin in origins]
         return bool(names.matching(databases, patterns))
 
     selected = []
-    other_servers = set()  # type: Set[str]
+    other_servers = set()  # type: set[str]
     for job in jobs.read(client, client.all_dbs()):
         if matches(job.id, job.endpoints):
             selected.append(job)
@@ -52,7 +52,7 @@ def restart(client, origins, params, check_mode, pause):
     if not selected and not losses:
         raise _no_job(client, origins, sorted(other_servers))
 
-    warnings = []  # type: List[str]
+    warnings = []  # type: list[str]
     due = [job for job in selected if not job.has_mark(mark)]
     result = {
         "changed": bool(due),
@@ -83,7 +83,7 @@ def restart(client, origins, params, check_mode, pause):
 
 
 def _judged(result, losses, force):
-    # type: (Json, List[str], bool) -> Json
+    # type: (Json, list[str], bool) -> Json
     """Fail if a job is known to leave out documents. With force, only add warnings."""
     if losses and not force:
         remedy = "once you have dealt with these jobs, set force=true"
@@ -92,7 +92,7 @@ def _judged(result, losses, force):
 
 
 def _without_document(client):
-    # type: (Client) -> List[Json]
+    # type: (Client) -> list[Json]
     """Return the jobs of /_replicate. The server does not show their credentials, so only their owner can start them."""
     if not SCHEDULER.applies_to(client.api()):
         return []
@@ -100,7 +100,7 @@ def _without_document(client):
 
 
 def _no_job(client, origins, other_servers):
-    # type: (Client, List[str], List[str]) -> FleetError
+    # type: (Client, list[str], list[str]) -> FleetError
     problem = u"{0} has no job that replicates with {1}".format(client.url, name_list(origins))
     remedy = u"run this only for a server that has such jobs"
     if other_servers:

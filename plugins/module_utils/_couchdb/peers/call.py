@@ -10,16 +10,16 @@ __metaclass__ = type
 
 import time
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._host.job import monotonic
 from ..._http import connection
-from ..._typing import Any, Callable, Dict  # noqa: F401
 from ..api import pair
 from ..api.client import Client  # noqa: F401
 from . import at_peer, deletions, job_progress, jobs, since, survey
 from .resync import Resync
 
-Json = Dict[str, Any]
+Json = t.Dict[str, t.Any]
 
 
 def is_requested(params):
@@ -38,7 +38,7 @@ def execute(client, params, check_mode, report):
             report({"requests": client.requests})
 
     def new_deadline():
-        # type: () -> Callable[[], bool]
+        # type: () -> t.Callable[[], bool]
         deadline = monotonic() + params["limit"]
 
         def is_late():
@@ -49,7 +49,7 @@ def execute(client, params, check_mode, report):
         return is_late
 
     def new_pause():
-        # type: () -> Callable[[], bool]
+        # type: () -> t.Callable[[], bool]
         is_late = new_deadline()
 
         def pause():
@@ -78,7 +78,7 @@ def execute(client, params, check_mode, report):
 
 
 def _predict(client, request, is_late):
-    # type: (Client, Json, Callable[[], bool]) -> Json
+    # type: (Client, Json, t.Callable[[], bool]) -> Json
     def require_time():
         # type: () -> None
         if is_late():
@@ -88,7 +88,7 @@ def _predict(client, request, is_late):
 
 
 def _deleted(client, request, is_late):
-    # type: (Client, Json, Callable[[], bool]) -> Json
+    # type: (Client, Json, t.Callable[[], bool]) -> Json
     """List the deletions in the replicated databases, or in all if some were not checked for replications."""
     replicas = since.replicas_by_database(request["sequences"])
     databases = set(survey.replicable(client.all_dbs()))

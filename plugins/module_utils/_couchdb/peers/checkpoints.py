@@ -16,7 +16,7 @@ __metaclass__ = type
 import collections
 import email.utils
 
-from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api.api import url_path
 from ..api.client import Client  # noqa: F401
 
@@ -38,7 +38,7 @@ sessions: the ids of PouchDB's, which have no times. reset_sessions: those that 
 
 
 def read(client, database, limit=None):
-    # type: (Client, str, Optional[int]) -> List[Checkpoint]
+    # type: (Client, str, t.Optional[int]) -> list[Checkpoint]
     """Return the checkpoints among a database's _local documents, or among the first ones. It may be deleted."""
     path = url_path(database, "_local_docs") + "?include_docs=true"
     if limit:
@@ -47,7 +47,7 @@ def read(client, database, limit=None):
 
 
 def _among(rows):
-    # type: (Iterator[Dict[str, Any]]) -> Iterator[Checkpoint]
+    # type: (t.Iterator[dict[str, t.Any]]) -> t.Iterator[Checkpoint]
     for row in rows:
         body = row.get("doc") or {}
         name = row["id"][len(PREFIX) :]
@@ -61,7 +61,7 @@ def _among(rows):
 
 
 def _began(history):
-    # type: (List[Any]) -> Optional[int]
+    # type: (list[t.Any]) -> t.Optional[int]
     if not history:
         return None
     try:
@@ -83,10 +83,10 @@ def was_put_back(checkpoint):
 
 
 def reset(client, database, checkpoints):
-    # type: (Client, str, List[Checkpoint]) -> None
-    documents = []  # type: List[Dict[str, Any]]
+    # type: (Client, str, list[Checkpoint]) -> None
+    documents = []  # type: list[dict[str, t.Any]]
     for checkpoint in checkpoints:
-        document = dict(RESET)  # type: Dict[str, Any]
+        document = dict(RESET)  # type: dict[str, t.Any]
         if checkpoint.kind == POUCHDB:
             document = dict(POUCHDB_RESET)
             document[RESET_SESSIONS] = checkpoint.sessions or checkpoint.reset_sessions
@@ -96,12 +96,12 @@ def reset(client, database, checkpoints):
 
 
 def delete(client, database, checkpoints):
-    # type: (Client, str, List[Checkpoint]) -> None
+    # type: (Client, str, list[Checkpoint]) -> None
     _write(client, database, [{"_id": PREFIX + checkpoint.id, "_deleted": True} for checkpoint in checkpoints])
 
 
 def _write(client, database, documents):
-    # type: (Client, str, List[Dict[str, Any]]) -> None
+    # type: (Client, str, list[dict[str, t.Any]]) -> None
     """Overwrite checkpoints. The server compares no revisions of _local documents."""
     for start in range(0, len(documents), BATCH):
         client.write(database, documents[start : start + BATCH])

@@ -24,13 +24,13 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ... import _annotations as t
 from ..._errors import FleetError
-from ..._typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401
 from ..api.api import url_path
 from ..api.client import Client  # noqa: F401
 from . import since
 
-Document = Dict[str, Any]
+Document = t.Dict[str, t.Any]
 
 MAX_LISTED = 250000
 BATCH = 50
@@ -42,12 +42,12 @@ DELETED = ""
 
 
 def listed(client, replicas, is_late):
-    # type: (Client, Dict[str, List[since.Replica]], Callable[[], bool]) -> Dict[str, Any]
+    # type: (Client, dict[str, list[since.Replica]], t.Callable[[], bool]) -> dict[str, t.Any]
     """Return the documents that a server has deleted since the backup, by database, and whether that is complete.
 
     A document maps to DELETED. One with several leaves maps to its winner, because a former winner may be deleted.
     """
-    documents = {}  # type: Dict[str, Dict[str, str]]
+    documents = {}  # type: dict[str, dict[str, str]]
     count = 0
     for database in sorted(replicas):
         start = since.at_backup(client, database, replicas[database]) or "0"
@@ -68,16 +68,16 @@ class Keeper(object):
     """Keeps the documents of one database. mark: 16 hexadecimal digits that identify the restore."""
 
     def __init__(self, client, database, replicas, mark):
-        # type: (Client, str, List[since.Replica], str) -> None
+        # type: (Client, str, list[since.Replica], str) -> None
         self._client = client
         self._database = database
         self._replicas = replicas
         self._mark = mark
         start = since.at_backup(client, database, replicas)
         self._feed = since.Feed(client, database, start) if start else None
-        self._without_body = set()  # type: Set[str]
-        self.kept = set()  # type: Set[str]
-        self.rejected = set()  # type: Set[str]
+        self._without_body = set()  # type: set[str]
+        self.kept = set()  # type: set[str]
+        self.rejected = set()  # type: set[str]
 
     @property
     def can_revive(self):
@@ -86,12 +86,12 @@ class Keeper(object):
         return self._feed is not None
 
     def forestall(self, winners):
-        # type: (Dict[str, str]) -> None
+        # type: (dict[str, str]) -> None
         """Overrule the deletions that listed() has found, unless they have arrived."""
         names = sorted(winners)
         for start in range(0, len(names), BATCH):
             leaves = self._fetch([{"id": name} for name in names[start : start + BATCH]])
-            doomed = []  # type: List[Document]
+            doomed = []  # type: list[Document]
             for name, revisions in leaves.items():
                 if not any(self._is_kept(revision) for revision in revisions):
                     doomed += _deleted_leaves(revisions, winners[name])
@@ -108,15 +108,15 @@ class Keeper(object):
                 self._revive(names[start : start + BATCH])
 
     def lost(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the deleted documents whose bodies a compaction may have removed. Others never had one here."""
         if self._without_body and since.was_compacted(self._client, self._replicas):
             return sorted(self._without_body)
         return []
 
     def _revive(self, names):
-        # type: (List[str]) -> None
-        tombstones = []  # type: List[Document]
+        # type: (list[str]) -> None
+        tombstones = []  # type: list[Document]
         for leaves in self._fetch([{"id": name} for name in names]).values():
             is_deleted = all(leaf.get("_deleted") for leaf in leaves)
             if is_deleted and not any(self._is_kept(leaf) for leaf in leaves):
@@ -132,11 +132,11 @@ class Keeper(object):
         self._keep(winners)
 
     def _stored_ancestors(self, tombstones):
-        # type: (List[Document]) -> Dict[str, List[Document]]
+        # type: (list[Document]) -> dict[str, list[Document]]
         """Return each tombstone's nearest ancestor that has a body here, by document."""
-        nearest = {}  # type: Dict[str, List[Document]]
+        nearest = {}  # type: dict[str, list[Document]]
         for generations in GENERATIONS:
-            wanted = []  # type: List[Dict[str, str]]
+            wanted = []  # type: list[dict[str, str]]
             for tombstone in tombstones:
                 wanted += [{"id": tombstone["_id"], "rev": rev} for rev in _history(tombstone)[generations]]
             stored = self._fetch(wanted)
@@ -152,9 +152,9 @@ class Keeper(object):
         return nearest
 
     def _fetch(self, wanted):
-        # type: (List[Dict[str, str]]) -> Dict[str, List[Document]]
+        # type: (list[dict[str, str]]) -> dict[str, list[Document]]
         """Return the stored revisions by document, with their histories. An id alone stands for all its leaves."""
-        found = {}  # type: Dict[str, List[Document]]
+        found = {}  # type: dict[str, list[Document]]
         if not wanted:
             return found
         path = url_path(self._database, "_bulk_get") + "?revs=true"
@@ -173,7 +173,7 @@ class Keeper(object):
         return any(digest.endswith(self._mark) for digest in revision["_revisions"]["ids"])
 
     def _keep(self, revisions):
-        # type: (List[Document]) -> None
+        # type: (list[Document]) -> None
         if not revisions:
             return
         body = {"docs": [self._child(revision) for revision in revisions], "new_edits": False}
@@ -194,7 +194,7 @@ class Keeper(object):
 
 
 def _deleted_leaves(leaves, later_winner):
-    # type: (List[Document], str) -> List[Document]
+    # type: (list[Document], str) -> list[Document]
     """Return the live leaves that were deleted later. If the later winner is none of them, the document was edited."""
     live = [leaf for leaf in leaves if not leaf.get("_deleted")]
     if later_winner == DELETED:
@@ -206,13 +206,13 @@ def _deleted_leaves(leaves, later_winner):
 
 
 def _rank(revision):
-    # type: (Document) -> Tuple[int, str]
+    # type: (Document) -> tuple[int, str]
     """Return the key by which CouchDB chooses the winner among live revisions."""
     return revision["_revisions"]["start"], revision["_revisions"]["ids"][0]
 
 
 def _history(revision):
-    # type: (Document) -> List[str]
+    # type: (Document) -> list[str]
     """Return the ids of a revision and its ancestors, the newest first."""
     start = revision["_revisions"]["start"]
     return [u"{0}-{1}".format(start - age, digest) for age, digest in enumerate(revision["_revisions"]["ids"])]

@@ -21,8 +21,8 @@ __metaclass__ = type
 import json
 import re
 
+from ... import _annotations as t
 from ..._host.job import monotonic
-from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import JOB_STATISTICS, SCHEDULER
 from ..api.client import Client  # noqa: F401
 from .jobs import (
@@ -30,7 +30,7 @@ from .jobs import (
     base_id,
 )
 
-Json = Dict[str, Any]
+Json = t.Dict[str, t.Any]
 
 ERROR = re.compile(r"db_not_found|unauthorized|forbidden|nxdomain|econnrefused|conn_failed|tls_alert|timeout")
 NO_SCHEDULER = "no_scheduler"
@@ -48,12 +48,12 @@ class Progress(object):
     """Judges one job by its successive statistics. Once it has caught up, later changes do not count against it."""
 
     def __init__(self, is_filtered=False, clock=monotonic):
-        # type: (bool, Callable[[], float]) -> None
+        # type: (bool, t.Callable[[], float]) -> None
         self._is_filtered = is_filtered
         self._clock = clock
         self._has_caught_up = False
-        self._began_at = None  # type: Optional[float]
-        self._position = None  # type: Optional[List[Any]]
+        self._began_at = None  # type: t.Optional[float]
+        self._position = None  # type: t.Optional[list[t.Any]]
         self._moved_at = 0.0
         self._goal = float("inf")  # the revisions_checked at which a small count is worked off
 
@@ -95,7 +95,7 @@ class Progress(object):
 
 
 def wait(client, jobs, until_caught_up, pause):
-    # type: (Client, List[Job], bool, Callable[[], bool]) -> List[Json]
+    # type: (Client, list[Job], bool, t.Callable[[], bool]) -> list[Json]
     """Wait until the jobs have connected or caught up, or until pause() returns False. Return those with a problem."""
     if not SCHEDULER.applies_to(client.api()):
         unchecked = _unfinished("cannot be checked, because this CouchDB has no scheduler", NO_SCHEDULER)
@@ -114,7 +114,7 @@ def wait(client, jobs, until_caught_up, pause):
 
 
 def _entries(client, jobs):
-    # type: (Client, List[Job]) -> Dict[str, Json]
+    # type: (Client, list[Job]) -> dict[str, Json]
     """Return the scheduler's entries by job name. An entry is empty until the scheduler has noticed a restart."""
     by_database = {database: client.replications(database) for database in {job.database for job in jobs}}
     entries = {}
@@ -129,7 +129,7 @@ def _entries(client, jobs):
 
 
 def _add_statistics(client, entries):
-    # type: (Client, List[Json]) -> None
+    # type: (Client, list[Json]) -> None
     """Give the running jobs of CouchDB 2 the statistics that only their active tasks have."""
     tasks = {task.get("replication_id"): task for task in client.request("GET", "/_active_tasks")}
     for entry in entries:
@@ -138,7 +138,7 @@ def _add_statistics(client, entries):
 
 
 def _outcome(entry, progress):
-    # type: (Json, Optional[Progress]) -> Json
+    # type: (Json, t.Optional[Progress]) -> Json
     """Return a job's problem or "", the keyword of its error or "", and whether it has come as far as required.
 
     Without progress, the job need only have started.

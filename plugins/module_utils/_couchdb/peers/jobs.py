@@ -19,13 +19,13 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ... import _annotations as t
 from ..._stdlib import unquote
-from ..._typing import Any, Dict, List  # noqa: F401
 from ..._version_rules.couchdb import SCHEDULER
 from ..api import names, paging
 from ..api.client import Client  # noqa: F401
 
-Json = Dict[str, Any]
+Json = t.Dict[str, t.Any]
 
 HEADER = "X-Dbfleet-Restore"
 SIDES = ("source", "target")
@@ -51,7 +51,7 @@ class Endpoint(object):
     """The source or target of a job. address has no login and no query."""
 
     def __init__(self, definition):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         url = to_text(definition.get("url") if isinstance(definition, dict) else definition)
         self.origin = origin(url)
         parts = URL.match(url)
@@ -136,7 +136,7 @@ def base_id(entry):
 
 
 def read(client, databases):
-    # type: (Client, List[str]) -> List[Job]
+    # type: (Client, list[str]) -> list[Job]
     """Return the jobs of a server that has these databases."""
     found = []
     for database in filter(names.is_replicator, databases):

@@ -24,13 +24,13 @@ import hashlib
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ... import _annotations as t
 from ..._errors import FleetError
-from ..._typing import Any, Callable, Dict, List, Set  # noqa: F401
 from ..._version_rules.couchdb import SCHEDULER
 from ..api.client import Client  # noqa: F401
 from . import checkpoints, deletions, job_progress, jobs, since, survey
 
-Json = Dict[str, Any]
+Json = t.Dict[str, t.Any]
 
 RESTORED = "restored"
 MARK_LENGTH = 16
@@ -44,7 +44,7 @@ def mark_of(restored_at):
 
 
 def _sample_of(names):
-    # type: (List[str]) -> Json
+    # type: (list[str]) -> Json
     return {"count": len(names), "first": names[:EXAMPLES]}
 
 
@@ -55,17 +55,17 @@ class Resync(object):
     """
 
     def __init__(self, client, request, pulse):
-        # type: (Client, Json, Callable[[], Any]) -> None
+        # type: (Client, Json, t.Callable[[], t.Any]) -> None
         self._client = client
         self._request = request
         self._pulse = pulse
         self._mark = mark_of(request["restored_at"])
-        self._keepers = {}  # type: Dict[str, deletions.Keeper]
+        self._keepers = {}  # type: dict[str, deletions.Keeper]
 
         all_databases = client.all_dbs()
         self._databases = survey.replicable(all_databases)
         self._jobs = jobs.read(client, all_databases)
-        self._checkpoints = {}  # type: Dict[str, List[checkpoints.Checkpoint]]
+        self._checkpoints = {}  # type: dict[str, list[checkpoints.Checkpoint]]
         for database in self._databases:
             pulse()
             self._checkpoints[database] = checkpoints.read(client, database)
@@ -81,7 +81,7 @@ class Resync(object):
         return {"changed": bool(is_due), "survey": self._survey}
 
     def run(self, new_pause):
-        # type: (Callable[[], Callable[[], bool]]) -> Json
+        # type: (t.Callable[[], t.Callable[[], bool]]) -> Json
         """Do all that is due. new_pause() starts the limited wait for the jobs."""
         is_due = self.predict()["changed"]
         keeps_restored = self._request["keep"] == RESTORED
@@ -120,7 +120,7 @@ class Resync(object):
         }
 
     def _replicated(self):
-        # type: () -> Dict[str, Set[str]]
+        # type: () -> dict[str, set[str]]
         """Return the kinds of replication by database, from now and from before the restore."""
         kinds = {}
         for database in self._databases:
@@ -147,15 +147,15 @@ class Resync(object):
             keeper.revive()
 
     def _sample(self, documents_of):
-        # type: (Callable[[deletions.Keeper], List[str]]) -> Json
+        # type: (t.Callable[[deletions.Keeper], list[str]]) -> Json
         """Return the number of some documents in all databases, and the first ones as DATABASE/ID."""
-        paths = []  # type: List[str]
+        paths = []  # type: list[str]
         for database in sorted(self._keepers):
             paths += [u"{0}/{1}".format(database, name) for name in documents_of(self._keepers[database])]
         return _sample_of(paths)
 
     def _unsearched(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the databases in which deletions may have arrived unseen."""
         unsearched = [database for database in sorted(self._keepers) if not self._keepers[database].can_revive]
         saved = since.replicas_by_database(self._request["sequences"])
@@ -182,7 +182,7 @@ class Resync(object):
         return has_changed
 
     def _new_uuids(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the uuid that each member is yet to get. Members that shared one still do."""
         if not any(checkpoints.POUCHDB in kinds for kinds in self._replicated().values()):
             return {}
@@ -206,11 +206,11 @@ class Resync(object):
         return ""
 
     def _jobs_to_restart(self):
-        # type: () -> List[jobs.Job]
+        # type: () -> list[jobs.Job]
         return [job for job in self._jobs if not job.has_mark(self._mark)]
 
     def _restart_jobs(self):
-        # type: () -> List[jobs.Job]
+        # type: () -> list[jobs.Job]
         restarted = []
         for job in self._jobs_to_restart():
             self._pulse()
@@ -219,7 +219,7 @@ class Resync(object):
         return restarted
 
     def _stale(self, database):
-        # type: (str) -> List[checkpoints.Checkpoint]
+        # type: (str) -> list[checkpoints.Checkpoint]
         found = [one for one in self._checkpoints[database] if one.id not in self._sound_ids]
         return [one for one in found if checkpoints.is_stale(one, self._request["restored_at"])]
 

@@ -15,7 +15,7 @@ import struct
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..._version_rules.couchdb import NODE_PROXY
 from ..api.api import url_path, url_value
 from ..api.client import Client  # noqa: F401
@@ -27,9 +27,9 @@ Replica = collections.namedtuple("Replica", ["node", "shard", "range", "created"
 
 
 def replicas_by_database(sequences):
-    # type: (Dict[str, Dict[str, int]]) -> Dict[str, List[Replica]]
+    # type: (dict[str, dict[str, int]]) -> dict[str, list[Replica]]
     """Group the backup's sequences, which are by Erlang name and shard. Files of a deleted namesake are left out."""
-    grouped = collections.defaultdict(list)  # type: Dict[str, List[Replica]]
+    grouped = collections.defaultdict(list)  # type: dict[str, list[Replica]]
     for node, shards in sorted(sequences.items()):
         for shard, sequence in sorted(shards.items()):
             parts = SHARD.match(shard)
@@ -44,7 +44,7 @@ def replicas_by_database(sequences):
 
 
 def at_backup(client, database, replicas):
-    # type: (Client, str, List[Replica]) -> Optional[str]
+    # type: (Client, str, list[Replica]) -> t.Optional[str]
     """Return the database's sequence at the backup, or None if it was recreated or resharded since."""
     nodes_by_range = client.shards(database)
     in_use = [replica for replica in replicas if replica.node in nodes_by_range.get(replica.range, ())]
@@ -57,7 +57,7 @@ def at_backup(client, database, replicas):
 
 
 def packed(replicas):
-    # type: (List[Replica]) -> str
+    # type: (list[Replica]) -> str
     """Return a sequence for _changes: the Erlang term [{Node, [Begin, End], Seq}] (fabric_view_changes.erl).
 
     It names every replica, because the server reads one that stands in for another from its start.
@@ -81,7 +81,7 @@ def _integer(number):
 
 
 def was_compacted(client, replicas):
-    # type: (Client, List[Replica]) -> bool
+    # type: (Client, list[Replica]) -> bool
     """Return whether a compaction may have removed revisions that were replaced after the backup."""
     if not NODE_PROXY.applies_to(client.api()):
         return True
@@ -102,7 +102,7 @@ class Feed(object):
         self._sequence = sequence
 
     def pages(self):
-        # type: () -> Iterator[List[Dict[str, Any]]]
+        # type: () -> t.Iterator[list[dict[str, t.Any]]]
         """Yield rows with all leaf revisions. It ends after as many as were pending, however busy the database is."""
         page = self._read()
         remaining = page.get("pending") or 0
@@ -115,6 +115,6 @@ class Feed(object):
             remaining -= len(page["results"])
 
     def _read(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         query = "?style=all_docs&limit={0}&seq_interval={0}&since={1}".format(PAGE, url_value(self._sequence))
         return self._client.request("GET", url_path(self._database, "_changes") + query)

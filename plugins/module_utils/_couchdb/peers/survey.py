@@ -19,12 +19,12 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Callable, Dict, Iterable, List  # noqa: F401
+from ... import _annotations as t
 from ..api import names
 from ..api.client import Client  # noqa: F401
 from . import checkpoints, jobs
 
-Json = Dict[str, Any]
+Json = t.Dict[str, t.Any]
 
 JOB = "job"
 MAX_JOBS = 20
@@ -36,12 +36,12 @@ SAMPLE = 200
 
 
 def take(client, is_late):
-    # type: (Client, Callable[[], bool]) -> Json
+    # type: (Client, t.Callable[[], bool]) -> Json
     """Return the record. It costs one request for each database, one at a time, until is_late()."""
     all_databases = client.all_dbs()
     own_jobs = jobs.read(client, all_databases)
     due = replicable(all_databases)
-    found = {}  # type: Dict[str, List[checkpoints.Checkpoint]]
+    found = {}  # type: dict[str, list[checkpoints.Checkpoint]]
     with_checkpoints = 0
     for database in due:
         if is_late() or with_checkpoints >= MAX_DATABASES:
@@ -55,12 +55,12 @@ def take(client, is_late):
 
 
 def replicable(databases):
-    # type: (List[str]) -> List[str]
+    # type: (list[str]) -> list[str]
     return [database for database in databases if not names.is_cluster_local(database)]
 
 
 def summary(own_jobs, found, databases, former_ids):
-    # type: (List[jobs.Job], Dict[str, List[checkpoints.Checkpoint]], List[str], Iterable[str]) -> Json
+    # type: (list[jobs.Job], dict[str, list[checkpoints.Checkpoint]], list[str], t.Iterable[str]) -> Json
     """Return the record for checkpoints by database. former_ids: own_ids of an earlier record."""
     external = [job for job in own_jobs if not job.is_internal]
     own_ids = {job.id[: jobs.SHORT_ID] for job in own_jobs if job.id}.union(former_ids)

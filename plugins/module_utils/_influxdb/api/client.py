@@ -16,10 +16,10 @@ import traceback
 from ansible.module_utils.basic import missing_required_lib
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._http import connection, session
 from ..._release import canonical
-from ..._typing import Any, Dict, Iterator, Optional  # noqa: F401
 from ..._version_rules.influxdb import OLDEST_LIBRARY
 from . import live, query
 
@@ -40,7 +40,7 @@ CLUSTER_ARGUMENTS = dict(
 
 
 def connect(params):
-    # type: (Dict[str, Any]) -> Client
+    # type: (dict[str, t.Any]) -> Client
     """Build a client from the module's parameters, without sending a request."""
     check_library()
     transport = _transport(params, params["username"])
@@ -65,7 +65,7 @@ def check_library():
 
 
 def _transport(params, username):
-    # type: (Dict[str, Any], Optional[str]) -> Any
+    # type: (dict[str, t.Any], t.Optional[str]) -> t.Any
     """Build the library's client. Credentials are passed as bytes, because requests encodes text as Latin-1."""
     return InfluxDBClient(
         host=connection.address(params["host"]),
@@ -85,21 +85,21 @@ class Client(query.QueryReader):
     """A client for one server. transport and anonymous implement InfluxDBClient.request()."""
 
     def __init__(self, transport, url, anonymous, patience=0):
-        # type: (Any, str, Any, float) -> None
+        # type: (t.Any, str, t.Any, float) -> None
         super(Client, self).__init__(patience)
         self.url = url
         self._transport = transport
         self._anonymous = anonymous
 
     def ping(self):
-        # type: () -> Dict[str, Optional[str]]
+        # type: () -> dict[str, t.Optional[str]]
         """Return the version and the build of the server."""
         with _library_errors(self.url):
             response = self._ping()
         return self._version_in(response.headers)
 
     def _version_in(self, headers):
-        # type: (Any) -> Dict[str, Optional[str]]
+        # type: (t.Any) -> dict[str, t.Optional[str]]
         version = headers.get("X-Influxdb-Version")
         if not version:
             raise FleetError(
@@ -111,7 +111,7 @@ class Client(query.QueryReader):
         return {"version": canonical(version), "build": headers.get("X-Influxdb-Build")}
 
     def _ping(self):
-        # type: () -> Any
+        # type: () -> t.Any
         """Return the response to /ping. Credentials are sent only if a refusal does not name the version."""
         try:
             return self._anonymous.request("ping", expected_response_code=204)
@@ -156,7 +156,7 @@ class Client(query.QueryReader):
                 return int(error.code)
 
     def writes(self, seconds):
-        # type: (int) -> Dict[str, int]
+        # type: (int) -> dict[str, int]
         """Count HTTP writes for some seconds, by "user:address" or address. Needs 1.3 or later."""
         with _library_errors(self.url):
             by_client = self._transport.request("debug/requests", params={"seconds": seconds}).json()
@@ -180,16 +180,16 @@ class Client(query.QueryReader):
         query.retried(send, self._patience)
 
     def tables(self, text, database, **options):
-        # type: (str, str, str) -> Iterator[Dict[str, Any]]
+        # type: (str, str, str) -> t.Iterator[dict[str, t.Any]]
         """Return series() with times in nanoseconds."""
         return self.series(text, database, True, epoch="n", **options)
 
     def _response(self, params):
-        # type: (Dict[str, str]) -> Iterator[bytes]
+        # type: (dict[str, str]) -> t.Iterator[bytes]
         return self._request(params=params, stream=True)
 
     def _request(self, **request):
-        # type: (Any) -> Iterator[bytes]
+        # type: (t.Any) -> t.Iterator[bytes]
         """Send a request to /query, and yield the body in pieces."""
         with _library_errors(self.url):
             response = self._transport.request("query", **request)
@@ -199,7 +199,7 @@ class Client(query.QueryReader):
 
 @contextlib.contextmanager
 def _library_errors(url):
-    # type: (str) -> Iterator[None]
+    # type: (str) -> t.Iterator[None]
     """Translate the library's exceptions. They contain no credentials, because the URL has none."""
     try:
         with session.request_errors(url, query.SERVER):
@@ -223,7 +223,7 @@ def _library_errors(url):
 
 
 def status_error(url, code, text):
-    # type: (str, Optional[int], str) -> FleetError
+    # type: (str, t.Optional[int], str) -> FleetError
     """Return the error for a response with an unexpected status."""
     if code in (401, 403):
         return query.credentials_error(text)

@@ -15,7 +15,7 @@ __metaclass__ = type
 import collections
 import re
 
-from ..._typing import Any, Dict, Iterator, List, Optional, Set  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..._version_rules.influxdb import EMPTY_NAME_MEANS_ALL, LISTS_ALL_FIELDS
 from .metadata import version_tuple
 from .query import QueryFailed, quote
@@ -29,19 +29,19 @@ class Index(object):
     """client has ping() and stream(). The version and the measurements are queried once."""
 
     def __init__(self, client):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self._client = client
-        self._version = None  # type: Optional[List[int]]
-        self._measurements = {}  # type: Dict[str, List[str]]
+        self._version = None  # type: t.Optional[list[int]]
+        self._measurements = {}  # type: dict[str, list[str]]
 
     def version(self):
-        # type: () -> List[int]
+        # type: () -> list[int]
         if self._version is None:
             self._version = version_tuple(self._client.ping()["version"])
         return self._version
 
     def measurements(self, database):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         if database not in self._measurements:
             self._measurements[database] = [row["name"] for row in self._client.stream(u"SHOW MEASUREMENTS", database)]
         return self._measurements[database]
@@ -54,7 +54,7 @@ class Index(object):
         return ANY_NAME
 
     def series_counts(self, database, policy, has_shards=True):
-        # type: (str, str, bool) -> Dict[str, int]
+        # type: (str, str, bool) -> dict[str, int]
         """Count the series by measurement: in one query, or in one for each if that exceeds a limit.
 
         The inmem index lists the series of the whole database. has_shards: false if there is nothing to scan.
@@ -69,7 +69,7 @@ class Index(object):
         return self._count_series(database, policy, names)
 
     def _count_series(self, database, policy, names):
-        # type: (str, str, List[str]) -> Dict[str, int]
+        # type: (str, str, list[str]) -> dict[str, int]
         counts = collections.Counter()  # type: collections.Counter[str]
         for name in names:
             source = u"{0}.{1}".format(quote(database, policy), name)
@@ -77,19 +77,19 @@ class Index(object):
         return counts
 
     def fields(self, database, policy=u""):
-        # type: (str, str) -> Dict[str, Set[str]]
+        # type: (str, str) -> dict[str, set[str]]
         """Return the fields by measurement. Before 1.4 the server ignores the policy."""
         statement = u"SHOW FIELD KEYS"
         if policy and LISTS_ALL_FIELDS.applies_to(self.version()):
             statement += u" FROM {0}.{1}".format(quote(policy), self.wildcard(database))
-        fields = {}  # type: Dict[str, Set[str]]
+        fields = {}  # type: dict[str, set[str]]
         for row in self._client.stream(statement, database):
             fields.setdefault(row["_name"], set()).add(row["fieldKey"])
         return fields
 
 
 def series_keys(client, database, source):
-    # type: (Any, str, str) -> Iterator[str]
+    # type: (t.Any, str, str) -> t.Iterator[str]
     """Yield the keys of some series. source: the FROM clause, and any WHERE clause."""
     for row in client.stream(u"SHOW SERIES FROM " + source, database):
         yield row["_key"] if "_key" in row else row["key"]  # 0.10 calls the column _key

@@ -29,8 +29,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import List, Sequence  # noqa: F401
 
 Kind = collections.namedtuple("Kind", ["name", "pattern", "bound", "if_cut_off"])
 """pattern: matches a statement whose names and strings are each a ?, and whose regular expressions are each a #."""
@@ -138,7 +138,7 @@ PATHS = (
 
 
 def admit(text, is_backfill=False):
-    # type: (str, bool) -> List[Kind]
+    # type: (str, bool) -> list[Kind]
     """Return the kind of each statement in a request. Raises FleetError if one has none."""
     text = to_text(text)
     if text.endswith(u"; " + NOT_A_STATEMENT):
@@ -157,7 +157,7 @@ def admit_path(method, path):
 
 
 def kind_of(request, kinds):
-    # type: (str, Sequence[Kind]) -> Kind
+    # type: (str, t.Sequence[Kind]) -> Kind
     """Return the first of some kinds that a request has. Raises FleetError if it has none."""
     for kind in kinds:
         if re.match(kind.pattern, request, re.DOTALL):

@@ -10,9 +10,9 @@ __metaclass__ = type
 
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
 from ..._host.urls import masked_url
-from ..._typing import Any, Dict, Iterable, List  # noqa: F401
 from ..._version_rules.influxdb import OSS_CLUSTERS
 from .query import quote
 
@@ -24,9 +24,9 @@ WRITE_LIMITS = {"future_write_limit": "futureWriteLimit", "past_write_limit": "p
 
 
 def read_info(client, gather, has_user):
-    # type: (Any, List[str], bool) -> Dict[str, Any]
+    # type: (t.Any, list[str], bool) -> dict[str, t.Any]
     """Return the result of influxdb_info for the parts in gather."""
-    info = client.ping()  # type: Dict[str, Any]
+    info = client.ping()  # type: dict[str, t.Any]
     try:
         _add_server_info(info, client, gather, has_user)
     except FleetError as error:
@@ -36,7 +36,7 @@ def read_info(client, gather, has_user):
 
 
 def _add_server_info(info, client, gather, has_user):
-    # type: (Dict[str, Any], Any, List[str], bool) -> None
+    # type: (dict[str, t.Any], t.Any, list[str], bool) -> None
     """Add to the result of a ping whether the server requires and accepts credentials, and the parts in gather."""
     info["version_tuple"] = version_tuple(info["version"])
     info["auth_enabled"] = client.requires_authentication()
@@ -58,7 +58,7 @@ def _add_server_info(info, client, gather, has_user):
 
 
 def _read_measurements(client):
-    # type: (Any) -> Dict[str, List[str]]
+    # type: (t.Any) -> dict[str, list[str]]
     """Return the names of the measurements in each database except _internal."""
     databases = [row["name"] for row in client.query(u"SHOW DATABASES") if row["name"] != INTERNAL]
     measurements = {}
@@ -68,7 +68,7 @@ def _read_measurements(client):
 
 
 def read_members(client):
-    # type: (Any) -> Dict[str, List[str]]
+    # type: (t.Any) -> dict[str, list[str]]
     """Return the addresses of the data_nodes and the meta_nodes of 0.10 or 0.11. A standalone server is both."""
     rows = client.query(u"SHOW SERVERS")
     members = {}
@@ -80,7 +80,7 @@ def read_members(client):
 
 
 def _is_administrator(client):
-    # type: (Any) -> bool
+    # type: (t.Any) -> bool
     try:
         client.query(u"SHOW USERS")
     except FleetError as error:
@@ -91,7 +91,7 @@ def _is_administrator(client):
 
 
 def version_tuple(version):
-    # type: (str) -> List[int]
+    # type: (str) -> list[int]
     """Return the numbers of a version such as 1.8.10-c1.8.10 or 1.4.3~rc1, or []."""
     match = re.match(r"v?(\d+)\.(\d+)(?:\.(\d+))?", version)
     if not match:
@@ -100,7 +100,7 @@ def version_tuple(version):
 
 
 def read_metadata(client):
-    # type: (Any) -> Dict[str, Any]
+    # type: (t.Any) -> dict[str, t.Any]
     """Return the databases and users, sorted by name. Raises FleetError unless the user is an administrator."""
     # SHOW USERS comes first, because it fails for other users, whereas SHOW DATABASES silently omits databases.
     users = client.query(u"SHOW USERS")
@@ -114,12 +114,12 @@ def read_metadata(client):
 
 
 def _name(named):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     return named["name"]
 
 
 def _database(client, name, query_rows, subscription_rows):
-    # type: (Any, str, List[Dict[str, Any]], List[Dict[str, Any]]) -> Dict[str, Any]
+    # type: (t.Any, str, list[dict[str, t.Any]], list[dict[str, t.Any]]) -> dict[str, t.Any]
     """Describe one database. The rows of continuous queries and of subscriptions are those of all databases."""
     policy_rows = client.query(u"SHOW RETENTION POLICIES ON {0}".format(quote(name)), database=name)
     policies = [_policy(row) for row in policy_rows]
@@ -134,7 +134,7 @@ def _database(client, name, query_rows, subscription_rows):
 
 
 def _policy(row):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     policy = {
         "name": row["name"],
         "duration": row["duration"],
@@ -150,7 +150,7 @@ def _policy(row):
 
 
 def _subscription(row):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     return {
         "policy": row["retention_policy"],
         "name": row["name"],
@@ -160,13 +160,13 @@ def _subscription(row):
 
 
 def masked_destinations(urls):
-    # type: (Iterable[str]) -> List[str]
+    # type: (t.Iterable[str]) -> list[str]
     """Return a subscription's URLs, sorted and without the password, a token in the user's place, and the query."""
     return sorted(masked_url(url) for url in urls)
 
 
 def _user(client, row):
-    # type: (Any, Dict[str, Any]) -> Dict[str, Any]
+    # type: (t.Any, dict[str, t.Any]) -> dict[str, t.Any]
     grants = client.query(u"SHOW GRANTS FOR {0}".format(quote(row["user"])))
     return {
         "name": row["user"],
@@ -176,7 +176,7 @@ def _user(client, row):
 
 
 def read_shards(client):
-    # type: (Any) -> List[Dict[str, Any]]
+    # type: (t.Any) -> list[dict[str, t.Any]]
     """Return the shards, sorted by id. expiry is None for infinite retention."""
     client.query(u"SHOW USERS")  # needs an administrator, as in read_metadata
     shards = [_shard(row) for row in client.query(u"SHOW SHARDS")]
@@ -184,7 +184,7 @@ def read_shards(client):
 
 
 def _shard(row):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     # An infinite policy has the duration 0, so its expiry is shown as the end (coordinator/statement_executor.go).
     expiry = row["expiry_time"]
     return {

@@ -15,12 +15,12 @@ import socket
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._http.client import basic_auth
 from ..._http.connection import LOGIN, USER_AGENT
 from ..._http.ready import Probe, describe
 from ..._stdlib import HTTPException
-from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from ..._version_rules.influxdb import ASSUMED_API_VERSION, QUERY_BY_POST, SHARD_STATISTICS
 from . import live
 from .metadata import read_shards, version_tuple
@@ -33,7 +33,7 @@ ARGUMENTS = {
     "password": LOGIN["password"],
     "token": {"type": "str", "no_log": True},
     "timeout": {"type": "int", "default": 30},
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 SIZES = {
     "cache": ("tsm1_cache", "memBytes"),
     "files": ("tsm1_filestore", "diskBytes"),
@@ -50,7 +50,7 @@ class Api(QueryReader):
     """
 
     def __init__(self, params):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         super(Api, self).__init__(params["timeout"])
         self.is_clone = bool(params.get("is_clone"))
         self.is_backfill = bool(params.get("is_backfill"))
@@ -71,17 +71,17 @@ class Api(QueryReader):
         self.version = version_tuple(ping.version) or list(ASSUMED_API_VERSION)
 
     def ping(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the version in the form of the library's client, without a further request."""
         return {"version": ".".join(str(number) for number in self.version)}
 
     def shards(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return id, database, policy, start, end and expiry of each shard. The first three name its directory."""
         return read_shards(self)
 
     def shard_sizes(self, name):
-        # type: (str) -> Dict[str, int]
+        # type: (str) -> dict[str, int]
         """Return by shard id the bytes in the "cache" or in open TSM "files", or the number of "series" in the index.
 
         The result is empty if the server does not report them.
@@ -102,7 +102,7 @@ class Api(QueryReader):
         return sizes
 
     def started(self):
-        # type: () -> List[Any]
+        # type: () -> list[t.Any]
         """Return a list with the time at which the server started, or [] if it does not report that."""
         try:
             return [row.get("started") for row in self.query(u"SHOW DIAGNOSTICS FOR 'system'")]
@@ -110,20 +110,20 @@ class Api(QueryReader):
             return []
 
     def _response(self, params):
-        # type: (Dict[str, str]) -> Iterator[bytes]
+        # type: (dict[str, str]) -> t.Iterator[bytes]
         form = encode_form(params)
         if not QUERY_BY_POST.applies_to(self.version):
             return self._exchange("GET", "/query?" + to_native(form), None)
         return self._exchange("POST", "/query", form)
 
     def _request(self, method, path, body=None, content_type=FORM["Content-Type"]):
-        # type: (str, str, Optional[bytes], str) -> Iterator[bytes]
+        # type: (str, str, t.Optional[bytes], str) -> t.Iterator[bytes]
         """Send a request that is not InfluxQL, and return the body in pieces."""
         live.admit_path(method, path)
         return self._exchange(method, path, body, content_type)
 
     def _exchange(self, method, path, body, content_type=FORM["Content-Type"]):
-        # type: (str, str, Optional[bytes], str) -> Iterator[bytes]
+        # type: (str, str, t.Optional[bytes], str) -> t.Iterator[bytes]
         """Send a request over a new connection, and yield the body in pieces."""
         headers = dict(self._headers)
         headers["Content-Type"] = content_type

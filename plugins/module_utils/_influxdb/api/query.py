@@ -23,9 +23,9 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._stdlib import urlencode
-from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Sequence, Tuple  # noqa: F401
 from . import live
 from .live import NOT_A_STATEMENT
 
@@ -60,7 +60,7 @@ class QueryFailed(FleetError):
     """
 
     def __init__(self, error, statement="a query"):
-        # type: (Any, str) -> None
+        # type: (t.Any, str) -> None
         self.error = to_native(error)[:QUOTED_LENGTH]
         self.is_busy = bool(BUSY.search(self.error))
         self.is_limit = self.is_busy or bool(LIMIT.search(self.error))
@@ -94,7 +94,7 @@ class Row(dict):  # type: ignore[type-arg]
     """One row by column name, plus the series' "_name" and "_tags"."""
 
     def __missing__(self, column):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         raise FleetError(
             "The response has no column {0}, only {1}".format(column, to_native(u", ".join(sorted(self)))),
             "the columns of InfluxDB 0.10 to 1.x",
@@ -115,17 +115,17 @@ class QueryReader(object):
         self._patience = patience
 
     def _response(self, params):
-        # type: (Dict[str, str]) -> Iterable[bytes]
+        # type: (dict[str, str]) -> t.Iterable[bytes]
         """Send the parameters to /query, and return the body in pieces."""
         raise NotImplementedError
 
     def names(self, database, policy):
-        # type: (str, str) -> Optional[Tuple[str, str]]
+        # type: (str, str) -> t.Optional[tuple[str, str]]
         """Return the database and policy by which a query reaches a directory of shards, or None if none does."""
         return database, policy
 
     def series(self, text, database=None, chunked=True, **options):
-        # type: (str, Optional[str], bool, str) -> Iterator[Dict[str, Any]]
+        # type: (str, t.Optional[str], bool, str) -> t.Iterator[dict[str, t.Any]]
         """Stream the non-empty series (name, tags, columns, values).
 
         A response that is not chunked costs both sides less, but is silently cut off at max-row-limit.
@@ -137,7 +137,7 @@ class QueryReader(object):
             params["db"] = database
 
         def start():
-            # type: () -> Iterator[Dict[str, Any]]
+            # type: () -> t.Iterator[dict[str, t.Any]]
             """Send the query, and read ahead to its first series."""
             pieces = self._response(params)
             if not chunked:
@@ -150,12 +150,12 @@ class QueryReader(object):
         return iter(retried(start, self._patience))
 
     def stream(self, text, database=None):
-        # type: (str, Optional[str]) -> Iterator[Row]
+        # type: (str, t.Optional[str]) -> t.Iterator[Row]
         """Return the rows one by one, in bounded memory."""
         return rows_of(self.series(text, database))
 
     def query(self, text, database=None):
-        # type: (str, Optional[str]) -> List[Row]
+        # type: (str, t.Optional[str]) -> list[Row]
         """Return all rows."""
         return list(self.stream(text, database))
 
@@ -185,7 +185,7 @@ class QueryReader(object):
 
 
 def retried(action, patience, reasons=(), clock=time.time, sleep=time.sleep):
-    # type: (Callable[[], Any], float, Sequence[str], Callable[[], float], Callable[[float], Any]) -> Any
+    # type: (t.Callable[[], t.Any], float, t.Sequence[str], t.Callable[[], float], t.Callable[[float], t.Any]) -> t.Any
     """Return action(). Repeat it for patience seconds while the server is busy, or it fails for one of the reasons."""
     started = clock()
     pauses = iter(PAUSES)
@@ -206,7 +206,7 @@ def retried(action, patience, reasons=(), clock=time.time, sleep=time.sleep):
 
 
 def repeated(action):
-    # type: (Callable[[], Any]) -> Any
+    # type: (t.Callable[[], t.Any]) -> t.Any
     """Return action(), whose queries may fail by chance. Repeat it a few times, but not after a syntax error."""
     for _attempt in range(ATTEMPTS - 1):
         try:
@@ -218,7 +218,7 @@ def repeated(action):
 
 
 def read_in_parts(parts, read, split):
-    # type: (List[Any], Callable[[Any], Any], Callable[[Any, QueryFailed], List[Any]]) -> Iterator[Any]
+    # type: (list[t.Any], t.Callable[[t.Any], t.Any], t.Callable[[t.Any, QueryFailed], list[t.Any]]) -> t.Iterator[t.Any]
     """Yield read(part) in order. A rejected part is replaced by split(part, failure), which may raise instead."""
     pending = list(reversed(parts))  # the next part is last
     while pending:
@@ -230,7 +230,7 @@ def read_in_parts(parts, read, split):
 
 
 def halves(items):
-    # type: (Any) -> List[Any]
+    # type: (t.Any) -> list[t.Any]
     """Return the two halves of a sequence; none if it has a single item."""
     if len(items) <= 1:
         return []
@@ -239,14 +239,14 @@ def halves(items):
 
 
 def encode_form(params):
-    # type: (Dict[str, Any]) -> Any
+    # type: (dict[str, t.Any]) -> t.Any
     """Return the body of a POST to /query that returns times in nanoseconds."""
     form = {name: to_bytes(value) for name, value in dict(params, epoch="ns").items()}
     return to_bytes(urlencode(form))
 
 
 def body_of(response, url):
-    # type: (Any, str) -> Iterator[bytes]
+    # type: (t.Any, str) -> t.Iterator[bytes]
     """Return a response of http.client in pieces, unless it refuses the credentials."""
     if response.status in (401, 403):
         raise credentials_error(response.reason, url)
@@ -254,7 +254,7 @@ def body_of(response, url):
 
 
 def _pieces_of(response):
-    # type: (Any) -> Iterator[bytes]
+    # type: (t.Any) -> t.Iterator[bytes]
     while True:
         piece = response.read(READ_SIZE)
         if not piece:
@@ -263,7 +263,7 @@ def _pieces_of(response):
 
 
 def documents(pieces):
-    # type: (Iterable[bytes]) -> Iterator[Any]
+    # type: (t.Iterable[bytes]) -> t.Iterator[t.Any]
     """Yield the JSON documents of a stream. 0.10 and 0.11 put no newline between them (observed)."""
     decoder = json.JSONDecoder()
     text = u""
@@ -287,7 +287,7 @@ def documents(pieces):
 
 
 def parse_series(pieces, statement):
-    # type: (Iterable[bytes], str) -> Iterator[Dict[str, Any]]
+    # type: (t.Iterable[bytes], str) -> t.Iterator[dict[str, t.Any]]
     """Yield the non-empty series of a JSON response, and raise its first error."""
     has_results = False
     try:
@@ -309,7 +309,7 @@ def parse_series(pieces, statement):
 
 
 def _raise_first_error(document, results, statement):
-    # type: (Dict[str, Any], List[Dict[str, Any]], str) -> None
+    # type: (dict[str, t.Any], list[dict[str, t.Any]], str) -> None
     errors = [part["error"] for part in [document] + results if part.get("error")]
     if document.get("message"):  # 2.x
         errors.append(document["message"])
@@ -322,7 +322,7 @@ def _raise_first_error(document, results, statement):
 
 
 def rows_of(series):
-    # type: (Iterable[Dict[str, Any]]) -> Iterator[Row]
+    # type: (t.Iterable[dict[str, t.Any]]) -> t.Iterator[Row]
     """Yield the rows of each series."""
     for table in series:
         for values in table["values"]:
@@ -330,7 +330,7 @@ def rows_of(series):
 
 
 def quote(*names):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Quote an InfluxQL identifier, or the parts of a qualified one."""
     return u".".join([_enclosed(to_text(name), u'"') for name in names])
 

@@ -14,7 +14,7 @@ __metaclass__ = type
 
 import re
 
-from ..._typing import Any  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from .live import QUOTED
 from .query import QueryFailed
 
@@ -24,7 +24,7 @@ ECHOED = re.compile(r"dbfleet_number = ([\d.]+)")
 
 
 def rounding(client, statement):
-    # type: (Any, str) -> str
+    # type: (t.Any, str) -> str
     """Return how the server would change a number of a statement, and what to do; "" if it is not known to."""
     for number in LONG_FRACTION.findall(QUOTED.sub(u" ", statement)):
         try:

@@ -19,7 +19,7 @@ import collections
 import itertools
 import re
 
-from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Sequence, Set, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..._version_rules.influxdb import CASTS
 from .index import series_keys
 from .metadata import version_tuple
@@ -56,7 +56,7 @@ class Selection(
 
     @classmethod
     def of(cls, place, measurement, start, end, is_current=True):
-        # type: (Sequence[str], Any, int, int, bool) -> Selection
+        # type: (t.Sequence[str], t.Any, int, int, bool) -> Selection
         """Select all series. place: the database and the policy. is_current: the server is 1.0 or later."""
         database, policy = place[:2]
         return cls(database, policy, measurement, start, end, (), (), is_exact=is_current, casts=is_current)
@@ -87,7 +87,7 @@ class Selection(
         return u" {0} {1}".format(keyword, u" AND ".join(terms))
 
     def select(self, what, source=None):
-        # type: (str, Optional[str]) -> str
+        # type: (str, t.Optional[str]) -> str
         """Return a SELECT statement. what: its columns. source: its FROM clause, if not the measurement."""
         if self.is_exact:
             period = u"time >= {0} AND time <= {1}".format(self.start, self.end - 1)
@@ -97,12 +97,12 @@ class Selection(
         return u"SELECT {0} FROM {1} WHERE {2}{3}".format(what, source or self.source, period, self.condition())
 
     def matches(self, tags):
-        # type: (Any) -> bool
+        # type: (t.Any) -> bool
         """Return whether a series is selected. tags: a dictionary, or pairs of a tag and its value."""
         return all(_has(tags, tag, position, characters) == is_in for tag, position, characters, is_in in self.tests)
 
     def by_series(self, sample):
-        # type: (Sequence[Any]) -> List[Selection]
+        # type: (t.Sequence[t.Any]) -> list[Selection]
         """Return two selections that together equal this one and share the sample; none if that cannot be divided."""
         divider = _best_divider(sample)
         if divider is None:
@@ -116,7 +116,7 @@ class Selection(
         return parts
 
     def cut(self, moment):
-        # type: (int) -> List[Selection]
+        # type: (int) -> list[Selection]
         """Return the selections before and from a time, in whole microseconds; none if that is outside the range."""
         moment -= moment % MICROSECOND
         if not self.start < moment < self.end:
@@ -124,14 +124,14 @@ class Selection(
         return [self._replace(end=moment), self._replace(start=moment)]
 
     def by_time(self):
-        # type: () -> List[Selection]
+        # type: () -> list[Selection]
         """Return the two halves of the time range; none if it is too short."""
         if self.end - self.start <= SHORTEST:
             return []
         return self.cut((self.start + self.end) // 2)
 
     def smaller(self, failure, list_series):
-        # type: (QueryFailed, Callable[[Selection], Iterable[str]]) -> List[Selection]
+        # type: (QueryFailed, t.Callable[[Selection], t.Iterable[str]]) -> list[Selection]
         """Return what to query instead after a failure; none if nothing helps.
 
         list_series returns the keys of a selection's series. It is only called if the sample cannot be divided.
@@ -148,7 +148,7 @@ class Selection(
         return self.by_time()
 
     def _new_sample(self, listed_keys):
-        # type: (Iterable[str]) -> List[Any]
+        # type: (t.Iterable[str]) -> list[t.Any]
         """Return the tags of evenly spaced series, as far as they are selected."""
         keys, _weight = thinned(listed_keys)
         tag_sets = (tuple(sorted(tags_of(key).items())) for key in keys)
@@ -156,15 +156,15 @@ class Selection(
 
 
 def within_limits(client, selection, read):
-    # type: (Any, Selection, Callable[[Selection], Any]) -> Iterator[Any]
+    # type: (t.Any, Selection, t.Callable[[Selection], t.Any]) -> t.Iterator[t.Any]
     """Yield read(part) for disjoint parts that cover the selection, each series in order of time."""
 
     def list_series(part):
-        # type: (Selection) -> Iterable[str]
+        # type: (Selection) -> t.Iterable[str]
         return series_keys(client, part.database, part.source + part.condition(u"WHERE"))
 
     def split(part, failure):
-        # type: (Selection, QueryFailed) -> List[Selection]
+        # type: (Selection, QueryFailed) -> list[Selection]
         if failure.is_limit and not part.casts:
             # Only a split needs casts, so the version is not queried earlier.
             version = version_tuple(client.ping()["version"])
@@ -178,9 +178,9 @@ def within_limits(client, selection, read):
 
 
 def thinned(items):
-    # type: (Iterable[Any]) -> Tuple[List[Any], int]
+    # type: (t.Iterable[t.Any]) -> tuple[list[t.Any], int]
     """Return evenly spaced items in bounded memory, and how many items each stands for."""
-    kept = []  # type: List[Any]
+    kept = []  # type: list[t.Any]
     weight = 1
     for number, item in enumerate(items):
         if number % weight == 0:
@@ -192,7 +192,7 @@ def thinned(items):
 
 
 def tags_of(key):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     """Parse the tags of a series key such as cpu,host=a. A backslash escapes a comma, an equals sign or a space."""
     tags = {}
     for assignment in re.split(r"(?<!\\),", key)[1:]:
@@ -207,7 +207,7 @@ def _unescape(text):
 
 
 def _has(tags, tag, position, characters):
-    # type: (Any, str, int, str) -> bool
+    # type: (t.Any, str, int, str) -> bool
     """Return whether a tag's value has one of the characters at a position. A missing tag counts as empty."""
     value = dict(tags).get(tag, u"")
     return len(value) > position and value[position] in characters
@@ -217,7 +217,7 @@ def _has(tags, tag, position, characters):
 
 
 def pattern(tests, may_be_empty=True):
-    # type: (List[Tuple[int, str, bool]], bool) -> str
+    # type: (list[tuple[int, str, bool]], bool) -> str
     """Return a regular expression for the values that pass all tests of a tag, each (position, characters, is_in).
 
     It is a single one, because the server's work grows with the values that each expression matches.
@@ -247,10 +247,10 @@ def pattern(tests, may_be_empty=True):
 
 
 def _characters_at(position, tests):
-    # type: (int, List[Tuple[int, str, bool]]) -> Tuple[Optional[Set[str]], Set[str]]
+    # type: (int, list[tuple[int, str, bool]]) -> tuple[t.Optional[set[str]], set[str]]
     """Return the characters of which a value needs one at a position (None if it needs none), and the excluded ones."""
-    required = None  # type: Optional[Set[str]]
-    excluded = set()  # type: Set[str]
+    required = None  # type: t.Optional[set[str]]
+    excluded = set()  # type: set[str]
     for tested_position, characters, is_in in tests:
         if tested_position != position:
             continue
@@ -264,7 +264,7 @@ def _characters_at(position, tests):
 
 
 def _escaped(characters):
-    # type: (Set[str]) -> str
+    # type: (set[str]) -> str
     """Return the content of a character class. Of ASCII, only letters and digits stand for themselves."""
     escaped = u""
     for character in sorted(characters):
@@ -279,7 +279,7 @@ def _escaped(characters):
 
 
 def _best_divider(sample):
-    # type: (Sequence[Any]) -> Optional[Divider]
+    # type: (t.Sequence[t.Any]) -> t.Optional[Divider]
     """Return the Divider that comes closest to halving the series of a sample, or None if none divides them."""
     distinct = list(collections.OrderedDict.fromkeys(sample))
     step = 1 + len(distinct) // DIVIDER_SAMPLE_SIZE
@@ -298,10 +298,10 @@ def _best_divider(sample):
 
 
 def _character_counts(series):
-    # type: (List[Any]) -> Dict[Tuple[str, int], collections.Counter[str]]
+    # type: (list[t.Any]) -> dict[tuple[str, int], collections.Counter[str]]
     """Return by tag and position how many series have each character there."""
     value_counts = collections.Counter(tag_and_value for tags in series for tag_and_value in tags)
-    counts = collections.defaultdict(collections.Counter)  # type: Dict[Tuple[str, int], collections.Counter[str]]
+    counts = collections.defaultdict(collections.Counter)  # type: dict[tuple[str, int], collections.Counter[str]]
     for (tag, value), series_count in value_counts.items():
         if UNQUOTABLE.search(tag):  # no query can name it
             continue
@@ -311,7 +311,7 @@ def _character_counts(series):
 
 
 def _about_half(counts, series_count):
-    # type: (collections.Counter[str], int) -> Tuple[str, int]
+    # type: (collections.Counter[str], int) -> tuple[str, int]
     """Return characters that about half of the series have, and how many series have them."""
     characters = u""
     matching = 0

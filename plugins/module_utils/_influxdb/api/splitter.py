@@ -23,13 +23,13 @@ import re
 
 from ansible.module_utils.common.text.converters import to_text
 
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
+from ... import _annotations as t
 from ..._version_rules.influxdb import CASTS, SERIES_FILES
 from .index import Index, series_keys
 from .query import UNQUOTABLE, QueryFailed
 from .selection import SAMPLE_SIZE, Selection, tags_of, within_limits  # noqa: F401 (read by type comments)
 
-Tags = Dict[str, str]
+Tags = t.Dict[str, str]
 
 CURSORS = 2000
 """The most cursors of a statement. One with a full block takes about 18 kB."""
@@ -57,14 +57,14 @@ class Splitter(object):
     """Splits the reads of one server. client has ping() and stream(). Each listing is queried once."""
 
     def __init__(self, client):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self.index = Index(client)
         self._client = client
-        self._listings = {}  # type: Dict[Tuple[str, str, str], Dict[str, Any]]
-        self._divisions = {}  # type: Dict[str, _Division]
+        self._listings = {}  # type: dict[tuple[str, str, str], dict[str, t.Any]]
+        self._divisions = {}  # type: dict[str, _Division]
 
     def read(self, selection, read, field_count=None):
-        # type: (Selection, Callable[[Selection], Any], Optional[int]) -> Iterator[Any]
+        # type: (Selection, t.Callable[[Selection], t.Any], t.Optional[int]) -> t.Iterator[t.Any]
         """Yield read(part) for parts that cover a selection, and fit both our bound and the server's limits."""
         results = (within_limits(self._client, part, read) for part in self.parts(selection, field_count))
         return itertools.chain.from_iterable(results)
@@ -80,7 +80,7 @@ class Splitter(object):
         return self._series_count(selection) <= FEW_SERIES or self.cursors(selection) <= CURSORS
 
     def parts(self, selection, field_count=None):
-        # type: (Selection, Optional[int]) -> List[Selection]
+        # type: (Selection, t.Optional[int]) -> list[Selection]
         """Divide all series of a measurement among selections. field_count: how many fields are read, if not all."""
         if self.is_small(selection):
             return [selection]
@@ -92,7 +92,7 @@ class Splitter(object):
         return self._needed_parts(whole, self._division(whole), most_series)
 
     def fields(self, selection):
-        # type: (Selection) -> Set[str]
+        # type: (Selection) -> set[str]
         """Return the fields that the server lists for a measurement."""
         return self._look_up(self.index.fields, selection) or set()
 
@@ -110,7 +110,7 @@ class Splitter(object):
         return len(self.fields(selection)) or ASSUMED_FIELDS
 
     def _look_up(self, list_policy, selection):
-        # type: (Callable[[str, str], Dict[str, Any]], Selection) -> Any
+        # type: (t.Callable[[str, str], dict[str, t.Any]], Selection) -> t.Any
         """Return a measurement's entry in a listing of its policy; None if it has none, or no query can name it."""
         measurement = to_text(selection.measurement, errors="replace")
         if UNQUOTABLE.search(measurement):
@@ -131,7 +131,7 @@ class Splitter(object):
         return self._divisions[selection.source]
 
     def _sample(self, selection):
-        # type: (Selection) -> List[Tags]
+        # type: (Selection) -> list[Tags]
         """Return some series of a measurement, each with the tags by which the server can select it."""
         # Evenly spaced keys would miss the values that recur with the same period.
         chance = random.Random(0)
@@ -157,7 +157,7 @@ class Splitter(object):
         return [{tag: tags[tag] for tag in usable.intersection(tags)} for tags in sample]
 
     def _needed_parts(self, whole, division, most_series):
-        # type: (Selection, _Division, int) -> List[Selection]
+        # type: (Selection, _Division, int) -> list[Selection]
         """Follow a division only as far as a time range needs it. Where series come and go, a shard has few of them."""
         selection = whole._replace(tests=division.tests)
         smallest = [whole._replace(tests=tests) for tests in _leaves(division, most_series)]
@@ -186,7 +186,7 @@ def _most_series(series, field_count):
 
 
 def _unless_rejected(ask, default):
-    # type: (Callable[[], Any], Any) -> Any
+    # type: (t.Callable[[], t.Any], t.Any) -> t.Any
     """Return ask(), or the default. A listing can fail over a limit or a shard that the read itself does not meet."""
     try:
         return ask()
@@ -197,7 +197,7 @@ def _unless_rejected(ask, default):
 
 
 def _divide(selection, sample, series, most_series):
-    # type: (Selection, List[Tags], int, int) -> _Division
+    # type: (Selection, list[Tags], int, int) -> _Division
     """Halve a selection until each part has at most most_series. series: how many the sample stands for."""
     halves = []
     if series > most_series and len(selection.tests) < MOST_TESTS:
@@ -209,20 +209,20 @@ def _divide(selection, sample, series, most_series):
 
 
 def _halves(selection, sample, share):
-    # type: (Selection, List[Tags], float) -> List[Selection]
+    # type: (Selection, list[Tags], float) -> list[Selection]
     """Return two halves of a selection, or none. share: how much of it a part may have in the end.
 
     The server scans the values of each tag in a condition, and collects the series of each before it intersects them.
     So a tag that is in use comes first, then one that suffices alone, and of those the one with the fewest values.
     """
     used = {test.tag for test in selection.tests}
-    counts = collections.defaultdict(collections.Counter)  # type: Dict[str, collections.Counter[str]]
+    counts = collections.defaultdict(collections.Counter)  # type: dict[str, collections.Counter[str]]
     for tags in sample:
         for tag, value in tags.items():
             counts[tag][value] += 1
 
     def cost(tag):
-        # type: (str) -> Tuple[bool, float, int, str]
+        # type: (str) -> tuple[bool, float, int, str]
         without_tag = len(sample) - sum(counts[tag].values())
         indivisible = max(without_tag, *counts[tag].values())
         return tag not in used, max(share, indivisible / len(sample)), len(counts[tag]), tag
@@ -235,7 +235,7 @@ def _halves(selection, sample, share):
 
 
 def _leaves(division, most_series):
-    # type: (_Division, int) -> List[Any]
+    # type: (_Division, int) -> list[t.Any]
     """Return the tests of the largest parts that fit, or that cannot be divided."""
     if division.series <= most_series or not division.halves:
         return [division.tests]

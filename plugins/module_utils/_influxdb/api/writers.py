@@ -11,10 +11,10 @@ __metaclass__ = type
 import collections
 import socket
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.threads import thread_pool
 from ..._http import connection
-from ..._typing import Any, Callable, Dict, Tuple  # noqa: F401
 
 INPUTS = ("collectd", "graphite", "opentsdb", "udp")
 """The services that take points by another protocol (influxdata/influxdb v1.8.10 services/)."""
@@ -27,7 +27,7 @@ Sample = collections.namedtuple("Sample", ["writes_by_client", "points_by_servic
 
 
 def read_writers(params, connect):
-    # type: (Dict[str, Any], Callable[[Dict[str, Any]], Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Callable[[dict[str, t.Any]], t.Any]) -> dict[str, t.Any]
     """Return the result of influxdb_writers_info. connect builds the client for one server."""
     seconds = params["seconds"]
     # The server responds only after the sampling period.
@@ -38,8 +38,8 @@ def read_writers(params, connect):
     finally:
         pool.terminate()
 
-    writes_by_writer = {}  # type: Dict[Tuple[str, str], int]
-    points_by_service = {}  # type: Dict[str, int]
+    writes_by_writer = {}  # type: dict[tuple[str, str], int]
+    points_by_service = {}  # type: dict[str, int]
     for sample in samples:
         for client_name, writes in sample.writes_by_client.items():
             writer = address_and_user(client_name)
@@ -61,7 +61,7 @@ def read_writers(params, connect):
 
 
 def _sample(client, seconds):
-    # type: (Any, int) -> Sample
+    # type: (t.Any, int) -> Sample
     """Watch one server for some seconds."""
     before = _point_counters(client)
     writes_by_client = client.writes(seconds)
@@ -71,9 +71,9 @@ def _sample(client, seconds):
 
 
 def _point_counters(client):
-    # type: (Any) -> Dict[str, int]
+    # type: (t.Any) -> dict[str, int]
     """Return the points that each service of a server has received since its start."""
-    points = {}  # type: Dict[str, int]
+    points = {}  # type: dict[str, int]
     for row in client.query(QUERY):
         service = row["_name"]
         if service == HTTP:
@@ -89,7 +89,7 @@ def _point_counters(client):
 
 
 def address_and_user(name):
-    # type: (str) -> Tuple[str, str]
+    # type: (str) -> tuple[str, str]
     """Split "user:address" or "address". Both may contain colons, so the longest valid address wins."""
     parts = name.split(u":")
     for address_start in range(len(parts)):

@@ -21,10 +21,10 @@ __metaclass__ = type
 import functools
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.files import remove_entry
 from ..._host.paths import list_dir
 from ..._host.store import make_dir
-from ..._typing import Callable, Dict, List, Set  # noqa: F401
 from ..formats import shard
 from ..formats.series_file import SERIES
 from ..snapshot import mirror
@@ -44,12 +44,12 @@ class ServerClone(object):
     """
 
     def __init__(self, parts, root, excluded, on_progress):
-        # type: (Dict[str, str], str, List[str], Callable[[], None]) -> None
+        # type: (dict[str, str], str, list[str], t.Callable[[], None]) -> None
         self._parts = parts
         self._root = root
         self._on_progress = on_progress
         self._shard_tops = [parts["data"], parts["wal"]]
-        self._shards = {}  # type: Dict[str, TreeClone]
+        self._shards = {}  # type: dict[str, TreeClone]
 
         tops = [parts[part] for part in ("meta", "data", "wal") if part in parts]
         self._excluded = set(excluded).union(os.path.join(top, "lost+found") for top in parts.values())
@@ -83,14 +83,14 @@ class ServerClone(object):
         return (is_series_file or is_shard) and os.path.isdir(path)
 
     def _shard_paths(self):
-        # type: () -> Set[str]
-        paths = set()  # type: Set[str]
+        # type: () -> set[str]
+        paths = set()  # type: set[str]
         for top in self._shard_tops:
             paths.update(shard.find(top))
         return {path for path in paths if not path.startswith("lost+found/")}
 
     def _queue_names(self):
-        # type: () -> List[List[str]]
+        # type: () -> list[list[str]]
         return [list_dir(top) for top in self._queue_tops]
 
     def _try_round(self):
@@ -103,7 +103,7 @@ class ServerClone(object):
         self._copy_database_files()
 
         names = list_dir(self._root + self._parts["data"])
-        databases = {name: [] for name in names}  # type: Dict[str, List[TreeClone]]
+        databases = {name: [] for name in names}  # type: dict[str, list[TreeClone]]
         for path in sorted(shard_paths):
             if path not in self._shards:
                 tops = [os.path.join(top, path) for top in self._shard_tops]
@@ -125,7 +125,7 @@ class ServerClone(object):
                 files.repeat(functools.partial(try_copy, path, self._root + path), path)
 
     def _clone_database(self, directory, shards):
-        # type: (str, List[TreeClone]) -> None
+        # type: (str, list[TreeClone]) -> None
         path = os.path.join(directory, SERIES)
         if os.path.isdir(self._root + path):  # of an earlier round, and perhaps of an earlier database with this name
             remove_entry(self._root + path)

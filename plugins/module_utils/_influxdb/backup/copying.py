@@ -20,13 +20,13 @@ import os
 import resource
 import shutil
 
+from ... import _annotations as t  # noqa: F401
 from ..._backup.contents import outermost
 from ..._backup.disk_watch import giving_way, writing_in
 from ..._errors import FleetError
 from ..._host.files import remove_entry
 from ..._host.paths import free_space, os_path, path_text
 from ..._host.store import make_dir
-from ..._typing import Any, Dict, Iterator  # noqa: F401
 from ..snapshot.placement import mutable_bytes_in
 from ..trial.resources import disk_reserve
 from ..trial.workspace import Workspace
@@ -36,7 +36,7 @@ CLONE_IN_BACKUP = "clone"
 
 
 def copy_data(data, writer, state_dir):
-    # type: (Dict[str, str], Any, str) -> None
+    # type: (dict[str, str], t.Any, str) -> None
     """Add the server's parts to a backup. data: their real paths."""
     parts = {part: os_path(path) for part, path in data.items()}
     if not os.path.isdir(parts["data"]):
@@ -66,7 +66,7 @@ def copy_data(data, writer, state_dir):
 
 @contextlib.contextmanager
 def _storage(state_dir, parts, backup):
-    # type: (str, Dict[str, str], str) -> Iterator[str]
+    # type: (str, dict[str, str], str) -> t.Iterator[str]
     """Yield an empty directory with room for the files that cannot be linked."""
     workspace = Workspace(state_dir)
     with writing_in(state_dir):
@@ -120,7 +120,7 @@ def _create_in_backup(root, data_dir):
 
 
 def _move(path, root, writer):
-    # type: (str, str, Any) -> None
+    # type: (str, str, t.Any) -> None
     """Add a tree of the clone to the backup, and remove each file as soon as it is there."""
     source = root + path
     if os.path.isdir(source):

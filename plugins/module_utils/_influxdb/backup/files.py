@@ -17,11 +17,11 @@ import os
 import stat
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.job import wait_until
 from ..._host.paths import free_space, path_text, unless_removed
-from ..._typing import Any, Callable, Iterator, Optional, Tuple  # noqa: F401
 from ..formats import bolt, wal
 from ..formats.tsm_file import chunks
 from ..snapshot.mirror import copy_sparsely
@@ -37,7 +37,7 @@ JOURNAL = "-journal"
 
 
 def repeat(attempt, path):
-    # type: (Callable[[], bool], str) -> None
+    # type: (t.Callable[[], bool], str) -> None
     """Call attempt() until it returns True. The time of the first call, which has the most to copy, does not count."""
     if attempt() or wait_until(attempt, SETTLE_SECONDS, pause=PAUSE):
         return
@@ -48,7 +48,7 @@ def repeat(attempt, path):
 
 
 def open_live(path):
-    # type: (str) -> Any
+    # type: (str) -> t.Any
     """Open a file of the server. A buffer would hide its changes."""
     with links.held(path) as safe:
         return io.open(safe, "rb", buffering=0)
@@ -70,7 +70,7 @@ def make_directory(path, info):
 
 @contextlib.contextmanager
 def copying(stream, target, end, start=0):
-    # type: (Any, str, int, int) -> Iterator[Any]
+    # type: (t.Any, str, int, int) -> t.Iterator[t.Any]
     """Copy a file up to a position, and yield the open copy. With a start, the target has the earlier bytes already."""
     disk = free_space(target)
     if disk["free"] - disk_reserve(disk) < end - start:
@@ -88,25 +88,25 @@ def copying(stream, target, end, start=0):
 
 
 def copy_start(stream, target, length):
-    # type: (Any, str, int) -> None
+    # type: (t.Any, str, int) -> None
     """Copy the first bytes of a file."""
     with copying(stream, target, length):
         pass
 
 
 def size_of(stream):
-    # type: (Any) -> int
+    # type: (t.Any) -> int
     return os.fstat(stream.fileno()).st_size
 
 
 def _read_at(stream, position, length):
-    # type: (Any, int, int) -> bytes
+    # type: (t.Any, int, int) -> bytes
     stream.seek(position)
     return bytes(stream.read(length))
 
 
 def copy_shard_file(stream, target, size):
-    # type: (Any, str, int) -> None
+    # type: (t.Any, str, int) -> None
     """Copy a file as it was at a size, without the WAL entry that was being written, and so not acknowledged."""
     copy_start(stream, target, size)
     if not target.endswith(wal.SUFFIX):
@@ -123,7 +123,7 @@ def copy_shard_file(stream, target, size):
 
 
 def copy_queue_segment(stream, target, size):
-    # type: (Any, str, int) -> None
+    # type: (t.Any, str, int) -> None
     """Copy a segment of a replication queue. Each write to it overwrites its footer, and nothing before that."""
     ending = wait_until(lambda: _queue_ending(stream), WRITE_SECONDS, pause=PAUSE)
     if not ending:
@@ -135,7 +135,7 @@ def copy_queue_segment(stream, target, size):
 
 
 def _queue_ending(stream):
-    # type: (Any) -> Optional[Tuple[int, bytes]]
+    # type: (t.Any) -> t.Optional[tuple[int, bytes]]
     """Return the position and content of a segment's footer, if the unsent writes that it names end there."""
     size = size_of(stream)
     end = size - FOOTER.size

@@ -22,10 +22,10 @@ import os
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._backup import damage
 from ..._errors import FleetError, name_list
 from ..._host.paths import os_path
-from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.timestamps import BILLION, format_time
 from ..formats import column, meta_file, shard, tsm_file, wal
@@ -49,7 +49,7 @@ class _Files(object):
         self.live = stored.manifest["data"]
         self.dirs = {part: damage.copy_of(stored, path) for part, path in self.live.items()}
         self.metadata_path = self.live.get("bolt") or os.path.join(self.live["meta"], "meta.db")
-        self.shards = {}  # type: Dict[str, Dict[str, Dict[str, Any]]]
+        self.shards = {}  # type: dict[str, dict[str, dict[str, t.Any]]]
         for part in ("data", "wal"):
             for path, entry in damage.files_below(stored, self.live[part]).items():
                 names = path.split(os.sep, SHARD_DEPTH)
@@ -57,19 +57,19 @@ class _Files(object):
                     self.shards.setdefault(os.path.join(*names[:SHARD_DEPTH]), {})[names[-1]] = entry
 
     def metadata(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the parsed metastore. Raises FleetError."""
         return self._parse(damage.copy_of(self.stored, self.metadata_path))
 
     def bucket_names(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         if "bolt" not in self.live:
             return {}
         buckets = store.Store(damage.copy_of(self.stored, self.metadata_path), only=[store.BUCKETS])
         return {key: to_native(bucket["name"]) for key, bucket in buckets.each(store.BUCKETS)}
 
     def still_listed(self, paths):
-        # type: (List[str]) -> List[str]
+        # type: (list[str]) -> list[str]
         """Return the shards that the server's own metadata still has. A drop removes their files first."""
         if not paths:
             return []
@@ -80,13 +80,13 @@ class _Files(object):
         return sorted(_listed(metadata).intersection(paths))
 
     def _parse(self, path):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         if "bolt" in self.live:
             return store.Store(path, only=[store.METASTORE]).metastore()
         return meta_file.parse_metastore(meta_file.content_of(path))
 
     def filled_shards(self):
-        # type: () -> Set[str]
+        # type: () -> set[str]
         """Return the shards that have a TSM file, or a WAL segment with content."""
         filled = set()
         for path, entries in self.shards.items():
@@ -106,14 +106,14 @@ class _Files(object):
             return False
 
     def index_checksums(self, path):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return those of the files of a shard's tsi1 index, by name."""
         prefix = shard.INDEX_DIRECTORY + os.sep
         return {name: entry["sha256"] for name, entry in self.shards[path].items() if name.startswith(prefix)}
 
 
 def find(stored, earlier):
-    # type: (damage.Stored, Optional[damage.Stored]) -> List[Any]
+    # type: (damage.Stored, t.Optional[damage.Stored]) -> list[t.Any]
     """Return the findings for a backup. earlier: one of the same product to compare it with."""
     files = _Files(stored)
     if not os.path.isfile(damage.copy_of(stored, files.metadata_path)):
@@ -131,7 +131,7 @@ def find(stored, earlier):
 
 
 def _without_metadata(files, problem):
-    # type: (_Files, str) -> Any
+    # type: (_Files, str) -> t.Any
     message = "{0} {1}, so no server can serve the backup's shards".format(files.metadata_path, problem)
     remedy = "if the server runs, do not stop it yet, because it may have the only copy: "
     if "bolt" in files.live:
@@ -142,13 +142,13 @@ def _without_metadata(files, problem):
 
 
 def _listed(metadata, deleted=False):
-    # type: (Dict[str, Any], bool) -> Set[str]
+    # type: (dict[str, t.Any], bool) -> set[str]
     shards = meta_file.shards_of(metadata, deleted)
     return {os.path.join(database, policy, str(number)) for database, policy, number in shards}
 
 
 def _foreign_shards(files, metadata):
-    # type: (_Files, Dict[str, Any]) -> List[Any]
+    # type: (_Files, dict[str, t.Any]) -> list[t.Any]
     """Report shards whose id the metadata has not given out, or has given to another shard.
 
     A drop or an expiry can leave a shard's files behind too. But its id was given out, and only once.
@@ -168,7 +168,7 @@ def _foreign_shards(files, metadata):
 
 
 def _unusable_files(files, metadata):
-    # type: (_Files, Dict[str, Any]) -> List[Any]
+    # type: (_Files, dict[str, t.Any]) -> list[t.Any]
     empty = []
     set_aside = []
     for path in sorted(_listed(metadata).intersection(files.shards)):
@@ -189,7 +189,7 @@ def _unusable_files(files, metadata):
 
 
 def _lost_shards(files, metadata, earlier):
-    # type: (_Files, Dict[str, Any], Any) -> List[Any]
+    # type: (_Files, dict[str, t.Any], t.Any) -> list[t.Any]
     """earlier: the _Files of the backup to compare with, or None."""
     try:
         earlier_metadata = earlier.metadata() if earlier else None
@@ -227,7 +227,7 @@ def _lost_shards(files, metadata, earlier):
 
 
 def _described(paths, files, metadata):
-    # type: (List[str], _Files, Dict[str, Any]) -> List[str]
+    # type: (list[str], _Files, dict[str, t.Any]) -> list[str]
     """Return each shard with its time range, and in 2.x with its bucket, whose directory is named after its id."""
     bucket_names = files.bucket_names()
     descriptions = {}
@@ -243,8 +243,8 @@ def _described(paths, files, metadata):
 
 
 def _written_shards_without_directory(files, metadata):
-    # type: (_Files, Dict[str, Any]) -> Set[str]
-    paths = set()  # type: Set[str]
+    # type: (_Files, dict[str, t.Any]) -> set[str]
+    paths = set()  # type: set[str]
     for database in metadata["databases"]:
         if database["name"] == INTERNAL:
             continue
@@ -255,13 +255,13 @@ def _written_shards_without_directory(files, metadata):
 
 
 def _groups_created_by_writes(policy, now):
-    # type: (Dict[str, Any], float) -> List[Dict[str, Any]]
+    # type: (dict[str, t.Any], float) -> list[dict[str, t.Any]]
     """Return the shard groups that the server cannot have created in advance, without a directory.
 
     It creates such a group for the moment at which an existing one ends (PrecreateShardGroups in
     services/meta/client.go). After a change of the shard duration, the two can overlap.
     """
-    earlier_ends = []  # type: List[int]
+    earlier_ends = []  # type: list[int]
     groups = []
     for group in policy["shard_groups"]:  # in the order of their creation
         predecessor_may_have_expired = 0 < policy["duration_ns"] <= now * BILLION - group["start_ns"]

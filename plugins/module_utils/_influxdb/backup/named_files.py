@@ -10,11 +10,11 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._backup.named_files import Setting
 from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
-from ..._typing import Any, Dict, List  # noqa: F401
 from ..server import settings
 from ..server.config_file import read_text
 from ..v2 import settings as settings2
@@ -33,7 +33,7 @@ SWITCHES = {
 
 
 def of_version_1(options):
-    # type: (Dict[str, Any]) -> List[Setting]
+    # type: (dict[str, t.Any]) -> list[Setting]
     """Return the settings for the options of node_backup."""
     installation = options["installation"]
     service = runtime().service(installation["service"])
@@ -52,7 +52,7 @@ def of_version_1(options):
 
 
 def of_version_2(options):
-    # type: (Dict[str, Any]) -> List[Setting]
+    # type: (dict[str, t.Any]) -> list[Setting]
     """Return the settings for the options of node_backup."""
     installation = options["installation"]
     service = runtime().service(installation["service"])
@@ -63,7 +63,7 @@ def of_version_2(options):
 
 
 def _variables(installation, service):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, str]
     """Return the service's variables. Only the process shows those that a script of the operator's sets."""
     variables = dict(procfs.try_inspect(service["pid"] or "none", "environ", procfs.variables) or {})
     variables.update(runtime().next_variables(installation["service"], installation["environment_files"]))
@@ -71,7 +71,7 @@ def _variables(installation, service):
 
 
 def _is_in_use(name, values):
-    # type: (str, Dict[str, str]) -> bool
+    # type: (str, dict[str, str]) -> bool
     section, blank, key = name.rpartition(" ")
     if key not in SWITCHES:
         return True
@@ -80,7 +80,7 @@ def _is_in_use(name, values):
 
 
 def _with_libraries(values, variables, directory):
-    # type: (Dict[str, str], Dict[str, str], str) -> List[Setting]
+    # type: (dict[str, str], dict[str, str], str) -> list[Setting]
     named = sorted(values.items())
     named += sorted(item for item in variables.items() if item[0].startswith(LIBRARY_VARIABLES))
     return [Setting(name, value, directory) for name, value in named]

@@ -16,8 +16,8 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.paths import list_dir, unless_removed
-from ..._typing import Any, Dict  # noqa: F401
 from ..formats import series_file
 from ..snapshot.mirror import CHUNK_BYTES, IGNORED, ZEROS
 from . import files
@@ -30,7 +30,7 @@ class SeriesClone(object):
         # type: (str, str) -> None
         self._path = path
         self._root = root
-        self._lengths = {}  # type: Dict[str, int]
+        self._lengths = {}  # type: dict[str, int]
 
     def sync(self):
         # type: () -> bool
@@ -76,7 +76,7 @@ class SeriesClone(object):
 
 
 def _used_length(stream, known):
-    # type: (Any, int) -> int
+    # type: (t.Any, int) -> int
     """Return the position after a segment's last byte that is not zero. The first reading also looks behind gaps."""
     length = known
     stream.seek(known)

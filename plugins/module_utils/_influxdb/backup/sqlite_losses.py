@@ -15,9 +15,9 @@ import io
 import os
 import struct
 
+from ... import _annotations as t  # noqa: F401
 from ..._backup import damage
 from ..._errors import FleetError, name_list
-from ..._typing import Any, List, Optional, Set  # noqa: F401
 from ..._version_rules.influxdb import SQLITE_FILE
 from ..api.metadata import version_tuple
 from ..v2 import store
@@ -29,7 +29,7 @@ HEADER = struct.Struct(">16s8xI")
 
 
 def find(stored, earlier):
-    # type: (damage.Stored, Optional[damage.Stored]) -> List[Any]
+    # type: (damage.Stored, t.Optional[damage.Stored]) -> list[t.Any]
     """Return the findings for a backup of 1.x or 2.x. earlier: one of the same product to compare it with."""
     path = stored.manifest["data"].get("sqlite")
     if not path or not SQLITE_FILE.applies_to(version_tuple(stored.manifest["version"])):
@@ -54,7 +54,7 @@ def _copy(stored):
 
 
 def _transactions(stored):
-    # type: (damage.Stored) -> Optional[int]
+    # type: (damage.Stored) -> t.Optional[int]
     """Return the number of a backup's SQLite transactions, or None if it has no such file."""
     if not os.path.isfile(_copy(stored)):
         return None
@@ -66,7 +66,7 @@ def _transactions(stored):
 
 
 def _objects(stored):
-    # type: (damage.Stored) -> Set[str]
+    # type: (damage.Stored) -> set[str]
     try:
         return set(store.table_items(store.tables(_copy(stored))))
     except FleetError:  # the files matter more than this comparison

@@ -21,12 +21,12 @@ import json
 import os
 import stat
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.files import remove_entry
 from ..._host.job import monotonic, wait_until
 from ..._host.links import DESCRIPTORS
 from ..._host.paths import list_dir, os_path, status, unless_removed
 from ..._host.procfs import read_text
-from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..snapshot import mirror
 from . import files
 
@@ -42,13 +42,13 @@ class TreeClone(object):
     """omit(path): whether to leave out an entry. copy(stream, target, size): copies a file that is not immutable."""
 
     def __init__(self, tops, root, omit, copy):
-        # type: (List[str], str, Callable[[str], bool], Callable[[Any, str, int], None]) -> None
+        # type: (list[str], str, t.Callable[[str], bool], t.Callable[[t.Any, str, int], None]) -> None
         self._tops = tops
         self._root = root
         self._omit = omit
         self._copy = copy
-        self._cloned = {}  # type: Dict[str, State]
-        self._held = {}  # type: Dict[str, Any]
+        self._cloned = {}  # type: dict[str, State]
+        self._held = {}  # type: dict[str, t.Any]
 
     def sync(self):
         # type: () -> None
@@ -68,7 +68,7 @@ class TreeClone(object):
             stream.close()
 
     def _listing(self):
-        # type: () -> Dict[str, State]
+        # type: () -> dict[str, State]
         listing = {}
         pending = list(self._tops)
         while pending:
@@ -83,7 +83,7 @@ class TreeClone(object):
 
     def _try_sync(self):
         # type: () -> bool
-        streams = {}  # type: Dict[str, Any]
+        streams = {}  # type: dict[str, t.Any]
         try:
             with unless_removed():
                 self._pin(streams)
@@ -101,7 +101,7 @@ class TreeClone(object):
                 stream.close()
 
     def _pin(self, streams):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         """Clone the directories and the immutable files, and open the other files."""
         listing = self._listing()
         for path in set(self._cloned).difference(listing):
@@ -135,7 +135,7 @@ class TreeClone(object):
             self._held.pop(path).close()
 
     def _has_same_files(self, open_states):
-        # type: (Dict[str, State]) -> bool
+        # type: (dict[str, State]) -> bool
         """Return whether the source has just the linked and open files, whose inodes cannot have been reused."""
         pinned = _inodes(self._cloned)
         pinned.update(_inodes(open_states))
@@ -172,12 +172,12 @@ def _state_of(info):
 
 
 def _inodes(states):
-    # type: (Dict[str, State]) -> Dict[str, Optional[int]]
+    # type: (dict[str, State]) -> dict[str, t.Optional[int]]
     return {path: state.inode for path, state in states.items()}
 
 
 def _simultaneous_states(streams):
-    # type: (Dict[str, Any]) -> Optional[Dict[str, State]]
+    # type: (dict[str, t.Any]) -> t.Optional[dict[str, State]]
     """Return the states that some open files all had at one moment, or None if they change too fast."""
     earlier = None
     for _reading in range(SIZE_READINGS):
@@ -189,7 +189,7 @@ def _simultaneous_states(streams):
 
 
 def _listed_files(manifest):
-    # type: (str) -> Optional[List[str]]
+    # type: (str) -> t.Optional[list[str]]
     """Return the names in a manifest, or None if it cannot be read."""
     try:
         return [os_path(name) for name in json.loads(read_text(manifest)).get("files") or ()]

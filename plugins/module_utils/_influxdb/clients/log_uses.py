@@ -18,11 +18,11 @@ __metaclass__ = type
 import collections
 import functools
 
+from ... import _annotations as t  # noqa: F401
 from ..._clients.behavior import Call, traits_of
 from ..._clients.log_tail import Tail  # noqa: F401
 from ..._clients.usage import UNKNOWN_LOGIN, Tally
 from ..._http.connection import USER_AGENT
-from ..._typing import Any, Dict, List, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from . import behavior, request_log, routes
 from .request_log import (
@@ -53,7 +53,7 @@ class LogUses(object):
         self._since = int(since)
         self._tally = Tally()
         self._undecided = Tally()  # requests with UNKNOWN_LOGIN, until the start of their process has been read
-        self._remembered = {}  # type: Dict[Any, List[Tuple[Tally, Any]]]
+        self._remembered = {}  # type: dict[t.Any, list[tuple[Tally, t.Any]]]
         """For each kind of request, the tallies and keys under which it counts."""
 
     def parse(self, tail):
@@ -98,7 +98,7 @@ class LogUses(object):
             tally.count(key, [request.time])
 
     def _uses_of(self, request):
-        # type: (Request) -> List[Dict[str, Any]]
+        # type: (Request) -> list[dict[str, t.Any]]
         """Return the arguments of Tally.key_of() for each endpoint and trait of a request."""
         path = routes.endpoint_of(request.uri.partition("?")[0])
         if not path or _is_own(request, path):
@@ -118,7 +118,7 @@ class LogUses(object):
             "login": self._login(request, path, is_served),
             "resource": resource if is_served else "",
         }
-        outcome = {"writes": path in routes.HTTP_WRITES, "is_partial": is_partial}  # type: Dict[str, Any]
+        outcome = {"writes": path in routes.HTTP_WRITES, "is_partial": is_partial}  # type: dict[str, t.Any]
         if request.status >= 400:
             outcome["refusal"] = "HTTP {0}".format(request.status)
 
@@ -160,7 +160,7 @@ class LogUses(object):
 
 
 def _endpoints(request, path, query):
-    # type: (Request, str, str) -> List[str]
+    # type: (Request, str, str) -> list[str]
     """Return the rows of routes.ROUTES that a request uses."""
     if request.method == "OPTIONS":  # a browser's question before the real request, without a login
         return []
@@ -192,7 +192,7 @@ def _is_own(request, path):
 
 
 def _resource(request, path, databases):
-    # type: (Request, str, Set[str]) -> str
+    # type: (Request, str, set[str]) -> str
     """Return DATABASE or DATABASE/POLICY, or "" if the request names none of the server's databases."""
     if path in (routes.WRITE_V2, "/api/v2/delete"):
         database, _slash, policy = parameter(request, "bucket").partition("/")

@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Mapping  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from . import routes
 
 RECURRING_COUNT = 3
@@ -21,7 +21,7 @@ SETUP_STATEMENTS = ("ALTER ", "CREATE ", "DROP ", "GRANT", "REVOKE", "SET ")
 
 
 def recurs(use):
-    # type: (Mapping[str, Any]) -> bool
+    # type: (t.Mapping[str, t.Any]) -> bool
     """Return whether the times of the requests show that a program sends them."""
     if use["count"] < RECURRING_COUNT or use["last"] is None:
         return False
@@ -29,7 +29,7 @@ def recurs(use):
 
 
 def is_manual(use):
-    # type: (Mapping[str, Any]) -> bool
+    # type: (t.Mapping[str, t.Any]) -> bool
     """Return whether an operator sent the requests from a shell or a browser. A job can run the shell too."""
     program, _slash, _version = use["program"].partition("/")
     if program not in INTERACTIVE or use["writes"]:
@@ -39,7 +39,7 @@ def is_manual(use):
 
 
 def may_return(use):
-    # type: (Mapping[str, Any]) -> bool
+    # type: (t.Mapping[str, t.Any]) -> bool
     """Return whether more such requests may come without an operator."""
     # A counter has no times, so its queries can be those of a job or of an open dashboard.
     if use["last"] is None and use["endpoint"] in (routes.QUERY, routes.FLUX):

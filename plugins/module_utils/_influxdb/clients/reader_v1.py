@@ -19,6 +19,7 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._clients import log_tail
 from ..._clients.failures import Totals
 from ..._clients.reader import (
@@ -29,7 +30,6 @@ from ..._clients.reader import (
 from ..._clients.usage import endpoints_of, is_counter, is_served, new_horizon, new_usage, new_use
 from ..._errors import FleetError
 from ..._runtime.current import runtime
-from ..._typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from . import manual, routes
 from .log_uses import LogUses, Server, resource_name
@@ -62,7 +62,7 @@ class V1Reader(Reader):
     counts_failures = True
 
     def __init__(self, process, api, settings, has_traffic=True):
-        # type: (Dict[str, Any], Any, Dict[str, str], bool) -> None
+        # type: (dict[str, t.Any], t.Any, dict[str, str], bool) -> None
         super(V1Reader, self).__init__(process)
         self._api = api
         self._settings = settings
@@ -70,15 +70,15 @@ class V1Reader(Reader):
         self._requires_login = settings.get("[http] auth-enabled") == "true"
         self._is_filtered = bool(settings.get("[http] access-log-status-filters", "").strip("[] "))
         self._data_dir = settings.get("[data] dir", "")
-        self._server = None  # type: Optional[Server]
+        self._server = None  # type: t.Optional[Server]
 
     def expects(self, use):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         # 1.x has no management API. The plan has named its clients.
         return use["endpoint"] != routes.MANAGEMENT and manual.may_return(use)
 
     def hides_failures(self, use):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         # Writes are known from the counter only if the log lacks them.
         return is_counter(use) and use["endpoint"] == routes.WRITE
 
@@ -92,13 +92,13 @@ class V1Reader(Reader):
         raise FleetError("SHOW STATS returns no counters")
 
     def counters(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return a use for each of COUNTERS and for each input that is above 0."""
         rows = list(self._api.query(STATS))
         if not any(row["_name"] == "httpd" for row in rows):
             raise FleetError("SHOW STATS returns no counters")
         # By endpoint, and by the address on which an input listens.
-        volumes = collections.defaultdict(int)  # type: Dict[Tuple[str, str], int]
+        volumes = collections.defaultdict(int)  # type: dict[tuple[str, str], int]
         uses = []
         for row in rows:
             if row["_name"] == "httpd":
@@ -116,13 +116,13 @@ class V1Reader(Reader):
         return uses
 
     def _http_input_use(self, endpoint, bind, connections):
-        # type: (str, str, int) -> Dict[str, Any]
+        # type: (str, str, int) -> dict[str, t.Any]
         """Return the use for an input's HTTP clients. With a login of their own, they vouch for no other sender."""
         use = self._counter_use(endpoint, bind, connections)
         return dict(use, login="{0} (HTTP)".format(bind), counts_connections=True)
 
     def _counter_use(self, endpoint, bind, volume):
-        # type: (str, str, int) -> Dict[str, Any]
+        # type: (str, str, int) -> dict[str, t.Any]
         """Return the use for a counter. The login of an input is the address on which it listens."""
         writes = endpoint in routes.HTTP_WRITES or endpoint in routes.INPUTS.values()
         use = dict(new_use(volume, writes, endpoint=endpoint), volume=volume)
@@ -137,7 +137,7 @@ class V1Reader(Reader):
         return use
 
     def read(self, since):
-        # type: (float) -> Dict[str, Any]
+        # type: (float) -> dict[str, t.Any]
         """Return the usage since a time: the log's uses, and the counters for what the log may lack."""
         if not self._settings:
             raise FleetError("the server's settings cannot be read")
@@ -180,7 +180,7 @@ class V1Reader(Reader):
         return Server(users, databases, self._requires_login, self.first_second())
 
     def _usage(self, uses, log_sources=(), gaps=(), horizons=()):
-        # type: (List[Dict[str, Any]], Iterable[str], Iterable[str], Iterable[Dict[str, Any]]) -> Dict[str, Any]
+        # type: (list[dict[str, t.Any]], t.Iterable[str], t.Iterable[str], t.Iterable[dict[str, t.Any]]) -> dict[str, t.Any]
         sources = list(log_sources) + [self.counter_source()]
         usage = new_usage(uses, sources, gaps, horizons)
         # No counter has these.
@@ -191,7 +191,7 @@ class V1Reader(Reader):
         return dict(usage, counts_writes=True, checks_passwords=self._requires_login)
 
     def _log_gaps(self, log):
-        # type: (Log) -> List[str]
+        # type: (Log) -> list[str]
         """Return why a log that is turned on may lack requests."""
         gaps = list(log.tally.gaps)
         if self._settings.get("[http] suppress-write-log") == "true":
@@ -203,7 +203,7 @@ class V1Reader(Reader):
         return gaps
 
     def _horizons(self, log, since):
-        # type: (Log, float) -> List[Dict[str, Any]]
+        # type: (Log, float) -> list[dict[str, t.Any]]
         """Return where the log and the counters of the inputs begin, if that is within the period."""
         needed = max(since, _first_write(self._data_dir))
         horizons = []
@@ -217,7 +217,7 @@ class V1Reader(Reader):
         return horizons
 
     def _enabled_inputs(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the endpoints of the inputs that are enabled. An observation has the settings of only those."""
         inputs = []
         for section, endpoint in sorted(routes.INPUTS.items()):
@@ -247,7 +247,7 @@ def _first_write(data_dir):
 
 
 def _needed_counters(counted, logged, is_log_whole):
-    # type: (List[Dict[str, Any]], List[Dict[str, Any]], bool) -> List[Dict[str, Any]]
+    # type: (list[dict[str, t.Any]], list[dict[str, t.Any]], bool) -> list[dict[str, t.Any]]
     """Return the counters that add something to a log: those of inputs, and those of what precedes the log.
 
     is_log_whole: whether the log reaches back to the start of the period or of the process.

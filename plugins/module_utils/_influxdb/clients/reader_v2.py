@@ -17,6 +17,7 @@ import io
 import re
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._clients import log_tail
 from ..._clients.failures import Totals
 from ..._clients.reader import Reader
@@ -25,7 +26,6 @@ from ..._errors import FleetError
 from ..._evidence import NOT_RECORDED
 from ..._http.connection import USER_AGENT
 from ..._stdlib import HTTPException
-from ..._typing import Any, Dict, Iterable, List, Optional  # noqa: F401
 from . import manual, routes
 from .wrong_logins import WrongLogins
 
@@ -54,7 +54,7 @@ class V2Reader(Reader):
     """probe: connects to the server's HTTP API. Reading the metrics needs no token."""
 
     def __init__(self, process, probe, timeout):
-        # type: (Dict[str, Any], Any, int) -> None
+        # type: (dict[str, t.Any], t.Any, int) -> None
         super(V2Reader, self).__init__(process)
         self._probe = probe
         self._timeout = timeout
@@ -62,7 +62,7 @@ class V2Reader(Reader):
         self._wrong_logins = WrongLogins(self._metrics)
 
     def read(self, since):
-        # type: (float) -> Dict[str, Any]
+        # type: (float) -> dict[str, t.Any]
         """Return the usage since the server's start, with a horizon if that is within the period."""
         horizons = []
         if self.started > since:
@@ -71,12 +71,12 @@ class V2Reader(Reader):
         return new_usage(self.counters(), [self.counter_source()], horizons=horizons)
 
     def expects(self, use):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         # 2.x lacks these statements. The plan has named their clients.
         return use["endpoint"] not in routes.STATEMENTS and manual.may_return(use)
 
     def hides_failures(self, use):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         return use["endpoint"] in routes.HTTP_WRITES
 
     def failure_totals(self):
@@ -91,16 +91,16 @@ class V2Reader(Reader):
         return Totals(errors=count, possible_writes=count, unread=count)
 
     def await_failures(self, seconds, clock):
-        # type: (float, Any) -> None
+        # type: (float, t.Any) -> None
         self._wrong_logins.watch(seconds, clock)
 
     def counters(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return the uses that /metrics counts."""
         return uses_of(self._metrics())
 
     def _metrics(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the lines of /metrics that matter. Raises FleetError if it has no counters of requests."""
         try:
             with contextlib.closing(self._probe.connection(self._timeout)) as connection:
@@ -121,7 +121,7 @@ class V2Reader(Reader):
 
 
 def rejected_tokens(lines, since):
-    # type: (Iterable[str], float) -> int
+    # type: (t.Iterable[str], float) -> int
     """Count the rejected tokens since a time, in a log whose newest line comes first."""
     earliest = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(since))
     count = 0
@@ -137,14 +137,14 @@ def rejected_tokens(lines, since):
 
 
 def uses_of(lines):
-    # type: (Iterable[str]) -> List[Dict[str, Any]]
+    # type: (t.Iterable[str]) -> list[dict[str, t.Any]]
     """Return the uses that the lines of /metrics count."""
-    counts = collections.defaultdict(int)  # type: Dict[Counter, int]
+    counts = collections.defaultdict(int)  # type: dict[Counter, int]
     for line in lines:
         sample = SAMPLE.match(line)
         if not sample:
             continue
-        labels = collections.defaultdict(str, LABEL.findall(sample.group("labels")))  # type: Dict[str, str]
+        labels = collections.defaultdict(str, LABEL.findall(sample.group("labels")))  # type: dict[str, str]
         counter = _counter(labels)
         if not counter or not counter.endpoint:
             continue
@@ -157,7 +157,7 @@ def uses_of(lines):
 
 
 def _merge_runtimes(counts):
-    # type: (Dict[Counter, int]) -> None
+    # type: (dict[Counter, int]) -> None
     """Move the requests that were counted under a runtime's name to its program, if that is a client."""
     programs = {counter.program for counter in counts}
     for counter in list(counts):
@@ -167,7 +167,7 @@ def _merge_runtimes(counts):
 
 
 def _use(counter, count):
-    # type: (Counter, int) -> Dict[str, Any]
+    # type: (Counter, int) -> dict[str, t.Any]
     use = new_use(count, writes=counter.endpoint in routes.HTTP_WRITES, **counter._asdict())
     use["volume"] = count
     if counter.refusal == DISCARDED:
@@ -176,7 +176,7 @@ def _use(counter, count):
 
 
 def _counter(labels):
-    # type: (Dict[str, str]) -> Optional[Counter]
+    # type: (dict[str, str]) -> t.Optional[Counter]
     """Return what a sample counts, or None if it is not about a client."""
     if labels["endpoint"]:  # writes after a successful login
         if labels["status"] not in WRITE_REFUSALS:

@@ -19,8 +19,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._stdlib import unquote_plus
-from ..._typing import Any, Iterable, Iterator, List, Optional, Union  # noqa: F401
 
 Request = collections.namedtuple("Request", ["time", "hosts", "user", "method", "uri", "form", "status", "agent"])
 """The time must stay the first field: log_uses.py compares the others as a slice."""
@@ -46,10 +46,10 @@ MAX_LINES = 200
 
 
 def entries(lines):
-    # type: (Iterable[str]) -> Iterator[Union[Request, Start]]
+    # type: (t.Iterable[str]) -> t.Iterator[t.Union[Request, Start]]
     """Yield the requests and the server's starts among lines. Both are newest first."""
     # The lines after the current one, up to the next request. They may hold the rest of a request.
-    following = collections.deque(maxlen=MAX_LINES)  # type: Any
+    following = collections.deque(maxlen=MAX_LINES)  # type: t.Any
     for line in lines:
         start = START.match(line)
         if not start:
@@ -65,7 +65,7 @@ def entries(lines):
 
 
 def _request(start, parts):
-    # type: (Any, List[str]) -> Optional[Request]
+    # type: (t.Any, list[str]) -> t.Optional[Request]
     """Return the request that begins with a match of START, or None if its end is not among the following parts."""
     ending = END if start.group("quote") else UNQUOTED_END
     for index, part in enumerate(parts):

@@ -15,7 +15,7 @@ __metaclass__ = type
 import collections
 import re
 
-from ..._typing import List, Optional, Sequence  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..._version_rules.influxdb import V1_1, V1_3, V1_4, V1_5, V1_7, V1_8, V2, V2_1, V2_2
 from ..._version_rules.influxdb_clustered import ENTERPRISE_1_10
 
@@ -65,7 +65,7 @@ v2: how 2.x treats it. v2_since: the first version of 2.x that has it.
 
 
 def _route(since, v2, until=V2.at, v2_since=V2.at):
-    # type: (Optional[Sequence[int]], str, Sequence[int], Sequence[int]) -> Route
+    # type: (t.Optional[t.Sequence[int]], str, t.Sequence[int], t.Sequence[int]) -> Route
     return Route(since, until, v2, v2_since)
 
 
@@ -152,7 +152,7 @@ def endpoint_of(path):
 
 
 def statements_of(query):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the statements of a query: in upper case, without quoted text and comments, a space after each word."""
     statements = []
     for statement in _QUOTED.sub(" ", query).upper().split(";"):
@@ -162,7 +162,7 @@ def statements_of(query):
 
 
 def endpoints_of_query(text):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the rows for the statements of a query, or QUERY if it has none."""
     endpoints = {_endpoint_of_statement(statement) for statement in statements_of(text)}
     if not endpoints:
@@ -181,7 +181,7 @@ def _endpoint_of_statement(statement):
 
 
 def is_served(endpoint, version):
-    # type: (str, Sequence[int]) -> bool
+    # type: (str, t.Sequence[int]) -> bool
     """Return whether a version serves an endpoint."""
     route = ROUTES[endpoint]
     numbers = tuple(version)

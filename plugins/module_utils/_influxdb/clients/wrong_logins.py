@@ -19,11 +19,11 @@ __metaclass__ = type
 import collections
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._clients.comparison import POLL
 from ..._errors import FleetError
 from ..._evidence import NOT_RECORDED
 from ..._http.connection import USER_AGENT
-from ..._typing import Any, Callable, List, Optional  # noqa: F401
 
 READS_PER_LOGIN = 2
 """The scheduler of scrapers reads the file too, but only once in ten seconds."""
@@ -41,12 +41,12 @@ class WrongLogins(object):
     """count: the wrong logins that watch() has seen. read_metrics returns the lines of /metrics."""
 
     def __init__(self, read_metrics):
-        # type: (Callable[[], List[str]]) -> None
+        # type: (t.Callable[[], list[str]]) -> None
         self.count = 0
         self._read_metrics = read_metrics
 
     def watch(self, seconds, clock):
-        # type: (float, Any) -> None
+        # type: (float, t.Any) -> None
         """Count for so many seconds."""
         end = clock.time() + seconds
         own_reads = self._reads_per_sample()
@@ -67,7 +67,7 @@ class WrongLogins(object):
 
     def _sample(self):
         # type: () -> Sample
-        reads = None  # type: Optional[int]
+        reads = None  # type: t.Optional[int]
         work = set()
         for line in self._read_metrics():
             if line.startswith(READS):

@@ -21,10 +21,10 @@ __metaclass__ = type
 import gzip
 import os
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list
 from ..._host.error_output import failure_text
 from ..._host.paths import free_space, list_dir, os_path, path_text
-from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..storage.backup import (
     broken,
@@ -39,8 +39,8 @@ from ..storage.backup import (
 )
 from .influxd_ctl import InfluxdCtl
 
-Marker = Dict[str, Any]
-Shard = Dict[str, Any]
+Marker = t.Dict[str, t.Any]
+Shard = t.Dict[str, t.Any]
 
 KIND = "cluster"
 """The kind recorded in a verified backup's marker."""
@@ -56,7 +56,7 @@ WRITTEN_KEYS = ("database", "retention_policy", "start", "expires")
 
 
 def backup(params, meta, run_command, clock, check_mode):
-    # type: (Dict[str, Any], Any, Callable[[List[str]], Any], Callable[[], float], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Any, t.Callable[[list[str]], t.Any], t.Callable[[], float], bool) -> dict[str, t.Any]
     """Return the result of influxdb_cluster_backup. meta: the MetaNode to query; clock: seconds since 1970."""
     dest = os_path(params["dest"])
     marker = verify(dest) if params["verify_only"] else read_marker(dest, KIND)
@@ -71,7 +71,7 @@ def backup(params, meta, run_command, clock, check_mode):
         return _result(True, dest, None)
 
     def list_shards():
-        # type: () -> Set[int]
+        # type: () -> set[int]
         return {shard["id"] for shard in meta.shards()}
 
     marker = despite_removals(lambda: _take_backup(dest, program, meta, written, int(clock())), list_shards)
@@ -80,7 +80,7 @@ def backup(params, meta, run_command, clock, check_mode):
 
 
 def _result(changed, dest, marker):
-    # type: (bool, str, Optional[Marker]) -> Dict[str, Any]
+    # type: (bool, str, t.Optional[Marker]) -> dict[str, t.Any]
     """Return the module's result. marker is None in check mode, if there is no backup yet."""
     manifest = None
     if marker:
@@ -101,7 +101,7 @@ def _result(changed, dest, marker):
 
 
 def _refuse_full_disk(dest, written):
-    # type: (str, List[Shard]) -> None
+    # type: (str, list[Shard]) -> None
     """Require space for the largest replica of each shard. A meta node with a full disk stops serving."""
     needed = SPARE
     for shard in written:
@@ -117,7 +117,7 @@ def _refuse_full_disk(dest, written):
 
 
 def _take_backup(dest, program, meta, written_before, now):
-    # type: (str, InfluxdCtl, Any, List[Shard], int) -> Marker
+    # type: (str, InfluxdCtl, t.Any, list[Shard], int) -> Marker
     """Take and verify the backup, and return the marker's content. written_before: the shards that must be in it."""
     make_empty(dest)
     remedy = "check that every data node is up and the disk is not full, and run again"
@@ -159,14 +159,14 @@ def _take_backup(dest, program, meta, written_before, now):
 
 
 def written_shards(meta):
-    # type: (Any) -> List[Shard]
+    # type: (t.Any) -> list[Shard]
     """Return the users' shards that may have points."""
     silent = {member["address"] for member in meta.members() if member["version"] is None}
     return [shard for shard in meta.shards() if shard["database"] != INTERNAL and _may_have_points(shard, silent)]
 
 
 def _may_have_points(shard, silent):
-    # type: (Shard, Set[str]) -> bool
+    # type: (Shard, set[str]) -> bool
     """Return whether a shard has a size, or all of its owners are among the silent addresses."""
     owners = shard["owners"]
     # A shard that was made ahead of time has no size on any data node.
@@ -192,7 +192,7 @@ def verify(dest):
 
 
 def _read_files(dest, manifest):
-    # type: (str, Dict[str, Any]) -> Tuple[List[str], Dict[int, str]]
+    # type: (str, dict[str, t.Any]) -> tuple[list[str], dict[int, str]]
     """Check the files of a manifest. Return their names, and by id the database of each shard with points."""
     if manifest["limited"]:
         raise broken(dest, "it covers only part of the cluster")
@@ -211,12 +211,12 @@ def _read_files(dest, manifest):
 
 
 def _read_archive(dest, entry):
-    # type: (str, Dict[str, Any]) -> List[str]
+    # type: (str, dict[str, t.Any]) -> list[str]
     """Return the names of the files in a shard's archive. Fail if it is missing, or has files of another shard."""
     path = os.path.join(dest, os_path(entry["fileName"]))
     if not os.path.isfile(path):
         raise broken(path, "it is missing")
-    members = []  # type: List[str]
+    members = []  # type: list[str]
     # A shard that was never written may be sent as nothing at all (InfluxDB Enterprise 1.0, manual).
     if entry["size"]:
         members = read_tar(path, gzip.open)[0]

@@ -20,8 +20,8 @@ import tarfile
 
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._http import connection, routing
-from ..._typing import Any, Dict, Generator, Iterator, List, Optional, Set, Tuple  # noqa: F401
 
 # The first byte on the cluster port selects the service, and the second the request, as for influxd backup.
 SERVICE = 3
@@ -42,11 +42,11 @@ class BackupService(object):
     """target: the connection parameters of a data node, with its cluster port."""
 
     def __init__(self, target):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         self._target = target
 
     def without_files(self, shards):
-        # type: (List[Dict[str, Any]]) -> Optional[Set[int]]
+        # type: (list[dict[str, t.Any]]) -> t.Optional[set[int]]
         """Return the ids of the shards that the node serves without their files.
 
         Return None if the node cannot be asked, or does not list all of these shards.
@@ -61,7 +61,7 @@ class BackupService(object):
         return None
 
     def paths(self, database, tls):
-        # type: (str, bool) -> List[str]
+        # type: (str, bool) -> list[str]
         """Return the node's shards of a database, each as DATABASE/POLICY/ID."""
         return json.loads(to_text(self.listing(database, tls))).get("Paths") or []
 
@@ -71,14 +71,14 @@ class BackupService(object):
         return self._request(DATABASE_INFO, tls, BackupDatabase=database)
 
     def _lists_all(self, shards, tls):
-        # type: (List[Dict[str, Any]], bool) -> bool
+        # type: (list[dict[str, t.Any]], bool) -> bool
         listed = set()
         for database in {shard["database"] for shard in shards}:
             listed.update(self.paths(database, tls))
         return all(u"{database}/{retention_policy}/{id}".format(**shard) in listed for shard in shards)
 
     def _can_back_up(self, shard, tls):
-        # type: (Dict[str, Any], bool) -> bool
+        # type: (dict[str, t.Any], bool) -> bool
         for _attempt in range(BACKUP_ATTEMPTS):
             # On an error, the server closes the connection without sending anything.
             archive = self._request(SHARD_BACKUP, tls, ShardID=shard["id"], Since=NO_FILE)
@@ -87,7 +87,7 @@ class BackupService(object):
         return False
 
     def files(self, shard, tls):
-        # type: (int, bool) -> Generator[Tuple[str, Any], None, None]
+        # type: (int, bool) -> t.Generator[tuple[str, t.Any], None, None]
         """Yield the name and a stream for each file of a shard. The server first writes its cache to a file."""
         with self._channel(SHARD_BACKUP, tls, _message(SHARD_BACKUP, ShardID=shard)) as channel:
             with contextlib.closing(channel.makefile("rb")) as stream:
@@ -99,7 +99,7 @@ class BackupService(object):
 
     @contextlib.contextmanager
     def restoring(self, shard, tls):
-        # type: (int, bool) -> Iterator[Any]
+        # type: (int, bool) -> t.Iterator[t.Any]
         """Yield a socket that takes a tar archive of a shard's files, and then wait for the restore to end."""
         with self._channel(SHARD_RESTORE, tls, struct.pack(">Q", shard)) as channel:
             yield channel
@@ -107,9 +107,9 @@ class BackupService(object):
             channel.recv(1)
 
     def _request(self, kind, tls, **fields):
-        # type: (int, bool, Any) -> bytes
+        # type: (int, bool, t.Any) -> bytes
         """Send a request, and return all that the server sends before it closes the connection."""
-        chunks = []  # type: List[bytes]
+        chunks = []  # type: list[bytes]
         with self._channel(kind, tls, _message(kind, **fields)) as channel:
             while True:
                 chunk = channel.recv(RECEIVE_BYTES)
@@ -119,7 +119,7 @@ class BackupService(object):
 
     @contextlib.contextmanager
     def _channel(self, kind, tls, message):
-        # type: (int, bool, bytes) -> Iterator[Any]
+        # type: (int, bool, bytes) -> t.Iterator[t.Any]
         """Yield a socket on which a request has been sent."""
         with contextlib.closing(connect(self._target)) as plain:
             channel = self._start_tls(plain) if tls else plain
@@ -129,7 +129,7 @@ class BackupService(object):
                 yield channel
 
     def _start_tls(self, plain):
-        # type: (Any) -> Any
+        # type: (t.Any) -> t.Any
         context = connection.tls_context(self._target["validate_certs"], self._target["ca_path"])
         if not context:
             raise ValueError("this Python has no TLS contexts")
@@ -137,12 +137,12 @@ class BackupService(object):
 
 
 def _message(kind, **fields):
-    # type: (int, Any) -> bytes
+    # type: (int, t.Any) -> bytes
     return to_bytes(json.dumps(dict(fields, Type=kind))) + b"\n"
 
 
 def connect(target):
-    # type: (Dict[str, Any]) -> Any
+    # type: (dict[str, t.Any]) -> t.Any
     """Return a socket, which on the controller leads through SSH."""
     host = target["host"].strip("[]")
     if routing.current():

@@ -17,10 +17,10 @@ import json
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
 from ..._host.command import run_command
 from ..._release import is_open_cluster
-from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from ..storage.backup import execute
 from . import data_nodes, meta
 from .influxd_ctl import PROGRAM, command_line
@@ -33,7 +33,7 @@ LOST_RESPONSE = re.compile(r"Post \S+ .*(EOF|connection reset|[Tt]imeout)")
 
 
 def spec(**options):
-    # type: (Any) -> Dict[str, Any]
+    # type: (t.Any) -> dict[str, t.Any]
     """Return the arguments of AnsibleModule for a module that changes a cluster. options are its own."""
     method = {"type": "str", "choices": ["auto", "http", "influxd-ctl"], "default": "auto"}
     return meta.spec(method=method, program=PROGRAM, **dict(data_nodes.ARGUMENTS, **options))
@@ -43,7 +43,7 @@ class AdminMetaNode(meta.MetaNode):
     """A meta node that also takes changes."""
 
     def add(self, kind, address):
-        # type: (str, str) -> Optional[str]
+        # type: (str, str) -> t.Optional[str]
         """Add a member of the kind "meta" or "data". Return its own address, if the response has that."""
         response = self._change(["add-" + kind, address], ADD_PATHS[kind], addr=address)
         printed = ADDED.search(response)
@@ -55,7 +55,7 @@ class AdminMetaNode(meta.MetaNode):
             return None
 
     def remove(self, member, force):
-        # type: (Dict[str, Any], bool) -> None
+        # type: (dict[str, t.Any], bool) -> None
         """Remove a member. force: although it is down. Without force, a meta node can only remove itself."""
         address = member["address"]
         if member["kind"] == "data" and force:
@@ -129,7 +129,7 @@ class AdminMetaNode(meta.MetaNode):
         return any(is_open_cluster(member["version"] or "") for member in self.members())
 
     def _change(self, arguments, path, **form):
-        # type: (List[str], str, str) -> str
+        # type: (list[str], str, str) -> str
         """Make one change: either POST the form to path, or run influxd-ctl with the arguments. Return the response.
 
         A request without a response continues on the server, so its error has the fact changed.
@@ -149,7 +149,7 @@ class AdminMetaNode(meta.MetaNode):
         results = []
 
         def run(command):
-            # type: (List[str]) -> Any
+            # type: (list[str]) -> t.Any
             results.append(run_command(command, environ))
             return results[-1]
 
@@ -161,14 +161,14 @@ class AdminMetaNode(meta.MetaNode):
 
 
 def _is_cut_off(result):
-    # type: (Any) -> bool
+    # type: (t.Any) -> bool
     """Return whether a failed influxd-ctl has got no response. It exits with 1 for every error that it sees itself."""
     return result.rc != 1 or bool(LOST_RESPONSE.search(result.err))
 
 
 @contextlib.contextmanager
 def after_change():
-    # type: () -> Iterator[None]
+    # type: () -> t.Iterator[None]
     """Let a failure in this context report that the cluster has changed."""
     try:
         yield

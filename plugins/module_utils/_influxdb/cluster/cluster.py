@@ -19,8 +19,8 @@ __metaclass__ = type
 import collections
 import time
 
+from ... import _annotations as t
 from ..._errors import FleetError
-from ..._typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401
 from .data_nodes import DataNodes
 from .leader import find_leader
 from .membership import (  # noqa: F401 (read by type comments)
@@ -32,13 +32,13 @@ from .membership import (  # noqa: F401 (read by type comments)
 from .problems import is_explained_by_detachment, member_problems, membership_problems, shard_problems
 from .survival import Replica, lost_replicas, unreadable_replicas  # noqa: F401 (read by type comments)
 
-Member = Dict[str, Any]
-MetaStatus = Dict[str, Any]
-Params = Dict[str, Any]
-Shard = Dict[str, Any]
-AddressesByVersion = Dict[str, List[str]]
-Clock = Callable[[], float]
-Sleep = Callable[[float], Any]
+Member = t.Dict[str, t.Any]
+MetaStatus = t.Dict[str, t.Any]
+Params = t.Dict[str, t.Any]
+Shard = t.Dict[str, t.Any]
+AddressesByVersion = t.Dict[str, t.List[str]]
+Clock = t.Callable[[], float]
+Sleep = t.Callable[[float], t.Any]
 
 PAUSE = 1.0
 """Seconds between two reads."""
@@ -52,7 +52,7 @@ _Roster = collections.namedtuple("_Roster", ["leader", "members", "announced", "
 
 
 def read_cluster(params, connect, clock=time.time, sleep=time.sleep, data_nodes=DataNodes):
-    # type: (Params, Callable[[Params], Any], Clock, Sleep, Any) -> Dict[str, Any]
+    # type: (Params, t.Callable[[Params], t.Any], Clock, Sleep, t.Any) -> dict[str, t.Any]
     """Return the result of influxdb_cluster_info. connect makes a MetaNode from the parameters and one address."""
     roster = _read_settled_roster(params, connect, clock, sleep, data_nodes)
     cluster = {
@@ -60,7 +60,7 @@ def read_cluster(params, connect, clock=time.time, sleep=time.sleep, data_nodes=
         "leader": roster.leader.status["raft_address"],
         "members": roster.members,
         "versions": _addresses_by_version(roster.members),
-    }  # type: Dict[str, Any]
+    }  # type: dict[str, t.Any]
     if not params["shards"]:
         return dict(cluster, problems=roster.problems)
 
@@ -80,16 +80,16 @@ def read_cluster(params, connect, clock=time.time, sleep=time.sleep, data_nodes=
 
 
 def _listed_addresses(params):
-    # type: (Params) -> Set[str]
+    # type: (Params) -> set[str]
     """Return the cluster addresses in the option data_nodes, in lower case."""
     return {endpoint["address"].lower() for endpoint in params.get("data_nodes") or ()}
 
 
 def _read_settled_roster(params, connect, clock, sleep, data_nodes):
-    # type: (Params, Callable[[Params], Any], Clock, Sleep, Any) -> _Roster
+    # type: (Params, t.Callable[[Params], t.Any], Clock, Sleep, t.Any) -> _Roster
     """Read the members until they look healthy or the patience is used up, and return the last read."""
     deadline = clock() + params["patience"]
-    history = []  # type: List[AddressesByVersion]
+    history = []  # type: list[AddressesByVersion]
     while True:
         try:
             leader = find_leader(params, connect)
@@ -114,7 +114,7 @@ def _read_settled_roster(params, connect, clock, sleep, data_nodes):
 
 
 def _confirm_versions(members, meta_nodes, data_nodes, listed_addresses):
-    # type: (List[Member], List[MetaStatus], DataNodes, Set[str]) -> None
+    # type: (list[Member], list[MetaStatus], DataNodes, set[str]) -> None
     """Replace the gossiped version of each member by what the node reports itself.
 
     In gossip, an older announcement can replace a newer one.
@@ -135,7 +135,7 @@ def _confirm_versions(members, meta_nodes, data_nodes, listed_addresses):
 
 
 def _are_versions_stable(history, leader):
-    # type: (List[AddressesByVersion], MetaStatus) -> bool
+    # type: (list[AddressesByVersion], MetaStatus) -> bool
     """Return whether the versions of the last read can be trusted."""
     latest = history[-1]
     if leader.get("version") or len(latest) <= 1:
@@ -146,7 +146,7 @@ def _are_versions_stable(history, leader):
 
 
 def _addresses_by_version(members):
-    # type: (List[Member]) -> AddressesByVersion
+    # type: (list[Member]) -> AddressesByVersion
     addresses = {}  # type: AddressesByVersion
     for member in members:
         if member["version"]:
@@ -155,7 +155,7 @@ def _addresses_by_version(members):
 
 
 def _read_shards(leader, members, sleep):
-    # type: (Any, List[Member], Sleep) -> Tuple[List[Shard], Set[Replica]]
+    # type: (t.Any, list[Member], Sleep) -> tuple[list[Shard], set[Replica]]
     """Return the shards, and the replicas that running data nodes lack."""
     running = {member["address"] for member in members if member["version"]}
     shards = leader.shards()
@@ -179,14 +179,14 @@ def _read_shards(leader, members, sleep):
 
 
 def _may_hide_loss(shard, running):
-    # type: (Shard, Set[str]) -> bool
+    # type: (Shard, set[str]) -> bool
     """Return whether a shard has several running owners, none of which reports its replica."""
     owners = [owner for owner in shard["owners"] if owner["address"] in running]
     return len(owners) > 1 and all(owner.get("error") for owner in owners)
 
 
 def _check_membership(roster, listed, shards, lost, sleep):
-    # type: (_Roster, List[Member], List[Shard], Set[Replica], Sleep) -> Membership
+    # type: (_Roster, list[Member], list[Shard], set[Replica], Sleep) -> Membership
     """Check that the listed data nodes, and those that seem to have lost replicas, run with their cluster."""
     if not user_databases(shards):
         return check_announcements(listed, roster.announced)

@@ -18,21 +18,21 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t
 from ..._errors import FleetError
-from ..._typing import Any, Callable, Dict, List, Set  # noqa: F401
 from ..api.timestamps import BILLION, parse_time
 from .data_nodes import DataNodes  # noqa: F401 (read by type comments)
 from .replicas import Comparison, Pair
 from .survival import Replica, lost_replicas, readable, serving_owners
 
-Shard = Dict[str, Any]
+Shard = t.Dict[str, t.Any]
 
 RECENT = 86400 * BILLION
 """Nanoseconds since its end within which a shard is expected to have had writes."""
 
 
 def confirmed_losses(nodes, shards):
-    # type: (DataNodes, List[Shard]) -> Set[Replica]
+    # type: (DataNodes, list[Shard]) -> set[Replica]
     """Return the lost replicas that are also missing from their owner's own statistics."""
     lost = lost_replicas(shards)
     # A copy would overwrite the files of a replica that exists after all.
@@ -44,12 +44,12 @@ def confirmed_losses(nodes, shards):
 
 
 def damaged_replicas(nodes, shards, sleep, now):
-    # type: (DataNodes, List[Shard], Callable[[float], Any], str) -> Set[Replica]
+    # type: (DataNodes, list[Shard], t.Callable[[float], t.Any], str) -> set[Replica]
     """Return the lost replicas, and the incomplete ones that writes have created again since the loss."""
     lost = confirmed_losses(nodes, shards)
     horizon = parse_time(now) - RECENT
 
-    pairs_by_suspect = {}  # type: Dict[Replica, List[Pair]]
+    pairs_by_suspect = {}  # type: dict[Replica, list[Pair]]
     for address in {replica.address for replica in lost}:
         for shard in _maybe_recreated(shards, address, lost, horizon):
             others = [other for other in serving_owners(shard) if other != address]
@@ -69,7 +69,7 @@ def damaged_replicas(nodes, shards, sleep, now):
 
 
 def _maybe_recreated(shards, address, lost, horizon):
-    # type: (List[Shard], str, Set[Replica], int) -> List[Shard]
+    # type: (list[Shard], str, set[Replica], int) -> list[Shard]
     """Return the shards of a node that end after horizon, in the databases that were emptied on it.
 
     If the node has no older shard left at all, every database counts as emptied. Otherwise a database does if the node

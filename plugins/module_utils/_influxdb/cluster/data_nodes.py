@@ -13,19 +13,19 @@ import json
 
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._http import connection, session
 from ..._release import canonical, is_open_cluster
 from ..._stdlib import quote_plus
-from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
 from ..api import live, query
 from . import backup_service
 from .local_reader import LocalReader
 from .transport import open_session, query_client
 
-Member = Dict[str, Any]
-Params = Dict[str, Any]
-Shard = Dict[str, Any]
+Member = t.Dict[str, t.Any]
+Params = t.Dict[str, t.Any]
+Shard = t.Dict[str, t.Any]
 
 HTTP_PORT = 8086
 SERVER = "a data node"
@@ -38,21 +38,21 @@ ENDPOINT = dict(connection.ADDRESS, address={"type": "str", "required": True}, s
 ARGUMENTS = {
     "data_nodes": {"type": "list", "elements": "dict", "default": [], "options": ENDPOINT},
     "data_password": {"type": "str", "no_log": True},
-}  # type: Dict[str, Any]
+}  # type: dict[str, t.Any]
 
 
 class DataNodes(object):
     """The data nodes, by cluster address (host:8088). members: the result of MetaNode.members()."""
 
     def __init__(self, params, members):
-        # type: (Params, List[Member]) -> None
+        # type: (Params, list[Member]) -> None
         self._params = params
         self._members = {member["address"].lower(): member for member in members if member["kind"] == "data"}
         self._endpoints = {node["address"].lower(): node for node in params.get("data_nodes") or ()}
-        self._http_ports = {}  # type: Dict[str, int]
+        self._http_ports = {}  # type: dict[str, int]
 
     def identify(self, address):
-        # type: (str) -> Optional[Dict[str, Any]]
+        # type: (str) -> t.Optional[dict[str, t.Any]]
         """Return the address that a node gives itself and the meta nodes that it has joined, or None if it does not say.
 
         Later requests use the HTTP port that it reports. InfluxDB Cluster serves this on the cluster port
@@ -92,7 +92,7 @@ class DataNodes(object):
         self._endpoints.setdefault(address.lower(), self._endpoints.get(alias.lower(), {"host": host}))
 
     def requires_login(self, address):
-        # type: (str) -> Optional[bool]
+        # type: (str) -> t.Optional[bool]
         """Return whether a node refuses queries without a login, or None if it does not respond."""
         try:
             response = _get(_anonymous_probe(self._target(address)), "/query?q=SHOW+DATABASES")
@@ -113,7 +113,7 @@ class DataNodes(object):
         return connection.base_url(self._target(address))
 
     def version(self, address):
-        # type: (str) -> Optional[str]
+        # type: (str) -> t.Optional[str]
         """Return the version that a node itself reports, or None if it does not respond."""
         try:
             response = self._get(address, "/ping")
@@ -122,13 +122,13 @@ class DataNodes(object):
             return None
 
     def databases(self, address):
-        # type: (str) -> Optional[List[str]]
+        # type: (str) -> t.Optional[list[str]]
         """Return the databases that a node knows, or None if it has users and shows them only to another login."""
         # Between mixed versions, some queries fail at random.
         return query.repeated(lambda: self._query_databases(address))
 
     def _query_databases(self, address):
-        # type: (str) -> Optional[List[str]]
+        # type: (str) -> t.Optional[list[str]]
         # SHOW DATABASES alone would succeed for a user who is no administrator, and leave out databases.
         text = "SHOW USERS;SHOW DATABASES"
         live.admit(text)
@@ -144,9 +144,9 @@ class DataNodes(object):
         return [row["name"] for row in query.rows_of(tables) if row["_name"] == "databases"]
 
     def license_expiry(self):
-        # type: () -> Optional[str]
+        # type: () -> t.Optional[str]
         """Return the earliest expiry that a node reports, or None."""
-        expiries = []  # type: List[str]
+        expiries = []  # type: list[str]
         for address, member in self._members.items():
             # A node that is down has its own problem, and InfluxDB Cluster has no license.
             if not member["version"] or is_open_cluster(member["version"]):
@@ -159,7 +159,7 @@ class DataNodes(object):
         return min(expiries) if expiries else None
 
     def without_files(self, address, shards):
-        # type: (str, List[Shard]) -> Optional[Set[int]]
+        # type: (str, list[Shard]) -> t.Optional[set[int]]
         """Return the ids of the shards that a node serves from deleted files, or None if it cannot be asked."""
         version = self._members[address.lower()]["version"]
         if not version:
@@ -179,13 +179,13 @@ class DataNodes(object):
         return True
 
     def with_sizes(self, shards, optional=""):
-        # type: (List[Shard], str) -> List[Shard]
+        # type: (list[Shard], str) -> list[Shard]
         """Fill in size and error from the owners' statistics where the meta nodes report no size. Return the shards.
 
         They are changed in place. The state stays unknown (None).
         optional: the address of an owner that counts as down whatever its error.
         """
-        sizes_by_node = {}  # type: Dict[str, Dict[int, int]]
+        sizes_by_node = {}  # type: dict[str, dict[int, int]]
         for shard in shards:
             for owner in shard["owners"]:
                 if owner["size"] is not None:
@@ -200,7 +200,7 @@ class DataNodes(object):
         return shards
 
     def _shard_sizes(self, address, is_optional):
-        # type: (str, bool) -> Dict[int, int]
+        # type: (str, bool) -> dict[int, int]
         """Return the bytes of a node's shards by id."""
         try:
             rows = self.statistics(address, "shard")
@@ -212,7 +212,7 @@ class DataNodes(object):
         return {int(row["tags"]["id"]): row["values"].get("diskBytes", 0) for row in rows}
 
     def statistics(self, address, name):
-        # type: (str, str) -> List[Dict[str, Any]]
+        # type: (str, str) -> list[dict[str, t.Any]]
         """Return tags and values of one kind of statistics."""
         # Unlike SHOW STATS, this works before a node has joined and has users.
         response = self._get(address, "/debug/vars")
@@ -228,7 +228,7 @@ class DataNodes(object):
             return [row for row in rows if row["name"] == name]
 
     def _get(self, address, path):
-        # type: (str, str) -> Any
+        # type: (str, str) -> t.Any
         """Send a GET request to a node's HTTP API, and return the response whatever its status."""
         return _get(self._target(address), path)
 
@@ -267,7 +267,7 @@ def _anonymous_probe(target):
 
 
 def _get(target, path):
-    # type: (Params, str) -> Any
+    # type: (Params, str) -> t.Any
     url = connection.base_url(target)
     with contextlib.closing(open_session(target, SERVER)) as http, session.request_errors(url, SERVER):
         if target["username"]:

@@ -16,14 +16,14 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._host.progress import Deadline
 from ..._http import connection
-from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 
-Params = Dict[str, Any]
-Result = Dict[str, Any]
-Sleep = Callable[[float], Any]
+Params = t.Dict[str, t.Any]
+Result = t.Dict[str, t.Any]
+Sleep = t.Callable[[float], t.Any]
 
 QUERY = u"SHOW STATS FOR 'write'; SHOW STATS FOR 'hh_processor'; SHOW DIAGNOSTICS"
 DELIVERY_SECONDS = 90
@@ -34,7 +34,7 @@ UNKNOWN_DESTINATION = "unknown"
 
 
 def wait_until_drained(read, stall_timeout, clock, sleep, report, pause=WAIT_PAUSE):
-    # type: (Callable[[], Result], float, Callable[[], float], Sleep, Callable[[Result], Any], float) -> Result
+    # type: (t.Callable[[], Result], float, t.Callable[[], float], Sleep, t.Callable[[Result], t.Any], float) -> Result
     """Repeat read() until the queues are drained, or have not shrunk for stall_timeout seconds.
 
     Return its last result, or raise its last error. report gets each earlier result or error, before the pause.
@@ -56,11 +56,11 @@ def wait_until_drained(read, stall_timeout, clock, sleep, report, pause=WAIT_PAU
 
 
 def read_hinted_handoff(params, connect, sleep):
-    # type: (Params, Callable[[Params], Any], Sleep) -> Result
+    # type: (Params, t.Callable[[Params], t.Any], Sleep) -> Result
     """Return the result of influxdb_hinted_handoff_info. connect makes a client from the parameters of a data node."""
     targets = connection.targets(params, "data_nodes")
     clients = [connect(target) for target in targets]
-    earlier_readings = []  # type: List[Result]
+    earlier_readings = []  # type: list[Result]
     for look in range(params["looks"]):
         if look > 0:
             sleep(params["interval"])
@@ -94,15 +94,15 @@ def _has_queued_between(before, now):
 
 
 def read_queues(client, node_id=None):
-    # type: (Any, Optional[int]) -> Result
+    # type: (t.Any, t.Optional[int]) -> Result
     """Return the state of one data node's queues. node_id leaves out those that are known to be for other nodes.
 
     queues: the queued bytes by destination id. points: its counter of queued points, for all destinations.
     points_by_queue: each queue's own counter, or None. enabled: whether it queues at all, or None if it does not say.
     """
     rows = client.query(QUERY)
-    queues = {}  # type: Dict[str, int]
-    points_by_queue = []  # type: List[Any]
+    queues = {}  # type: dict[str, int]
+    points_by_queue = []  # type: list[t.Any]
     has_other_queues = False
     for row in rows:
         if row["_name"] != "hh_processor":
@@ -135,7 +135,7 @@ def read_queues(client, node_id=None):
 
 
 def _first_value(rows, table, column):
-    # type: (List[Dict[str, Any]], str, str) -> Any
+    # type: (list[dict[str, t.Any]], str, str) -> t.Any
     """Return a column of a table's first row, or None."""
     for row in rows:
         if row["_name"] == table:
@@ -144,7 +144,7 @@ def _first_value(rows, table, column):
 
 
 def await_delivery(nodes, shards, sleep):
-    # type: (Any, List[Dict[str, Any]], Sleep) -> None
+    # type: (t.Any, list[dict[str, t.Any]], Sleep) -> None
     """Pause for up to DELIVERY_SECONDS, until each owner of these shards has shown empty queues once.
 
     Queues that stay are no error here: the comparison that follows reports what is left.
@@ -159,7 +159,7 @@ def await_delivery(nodes, shards, sleep):
 
 
 def _is_queuing(nodes, address):
-    # type: (Any, str) -> bool
+    # type: (t.Any, str) -> bool
     """Return whether a data node can be queried, and has queued bytes."""
     try:
         queues = read_queues(nodes.reader(address).client)["queues"]

@@ -15,9 +15,9 @@ __metaclass__ = type
 
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._http.addresses import is_local, split_address
-from ..._typing import Any, Callable, List, Optional, Set  # noqa: F401
 
 LOOPBACK = re.compile(r"(localhost|127\.[0-9.]+|::1)$", re.IGNORECASE)
 THIS_MACHINE = "this machine"
@@ -30,7 +30,7 @@ META_REMEDY = (
 
 
 def require_reachable_names(members, leader_host, address, own_address):
-    # type: (Any, str, str, Optional[str]) -> List[str]
+    # type: (t.Any, str, str, t.Optional[str]) -> list[str]
     """Fail unless the joining node at an address and the members can use each other's names. Return warnings."""
     # A joining data node asks only the first meta node (services/meta/client.go, Status).
     first_meta = members.addresses("meta")[0]
@@ -61,7 +61,7 @@ def is_loopback(address):
 
 
 def _machine(address, leader_host, resolve):
-    # type: (str, str, Callable[[str], List[str]]) -> Set[str]
+    # type: (str, str, t.Callable[[str], list[str]]) -> set[str]
     """Return what identifies the machine that the leader reaches at an address. It is empty if that is unknown."""
     host, _port = split_address(leader_host if is_loopback(address) else address)
     return {THIS_MACHINE if is_local(ip_address) else ip_address for ip_address in resolve(host)}

@@ -18,24 +18,24 @@ __metaclass__ = type
 
 import collections
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._http import connection
 from ..._http.addresses import split_address
 from ..._release import is_open_cluster
-from ..._typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401
 from .data_nodes import PROBE_TIMEOUT
 from .hostnames import is_loopback
 from .leader import meta_target
 
-Member = Dict[str, Any]
-Params = Dict[str, Any]
+Member = t.Dict[str, t.Any]
+Params = t.Dict[str, t.Any]
 
 Identity = collections.namedtuple("Identity", ["member", "own_address"])
 """The member at an address, or None; and the address under which the node is or would be listed, or None if unknown."""
 
 
 def listed_member(members, kind, address):
-    # type: (List[Member], str, str) -> Optional[Member]
+    # type: (list[Member], str, str) -> t.Optional[Member]
     """Return the member of a kind that is listed under an address, whatever its case, or None."""
     for member in members:
         if member["kind"] == kind and member["address"].lower() == address.lower():
@@ -50,16 +50,16 @@ class Members(object):
     """
 
     def __init__(self, params, connect, listed, data_nodes, resolve):
-        # type: (Params, Callable[[Params], Any], List[Member], Any, Callable[[str], List[str]]) -> None
+        # type: (Params, t.Callable[[Params], t.Any], list[Member], t.Any, t.Callable[[str], list[str]]) -> None
         self.listed = listed
         self.data_nodes = data_nodes(params, listed)
         self.resolve = resolve
-        self.other_cluster = {}  # type: Dict[str, List[str]]
+        self.other_cluster = {}  # type: dict[str, list[str]]
         self._params = params
         self._connect = connect
 
     def addresses(self, kind):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         return [member["address"] for member in self.listed if member["kind"] == kind]
 
     def data_address(self, address, to_remove=False):
@@ -97,7 +97,7 @@ class Members(object):
         return identity
 
     def _resolved(self, address):
-        # type: (str) -> Set[str]
+        # type: (str) -> set[str]
         host, _port = split_address(address)
         return set(self.resolve(host))
 
@@ -111,7 +111,7 @@ class Members(object):
         return bool(by_name and reached) and by_name.isdisjoint(reached)
 
     def name_warnings(self, address, own_address):
-        # type: (str, Optional[str]) -> List[str]
+        # type: (str, t.Optional[str]) -> list[str]
         """Warn if the members may not reach a node under its own name. They do not try that when it joins."""
         if not own_address or is_loopback(own_address):
             return []
@@ -125,7 +125,7 @@ class Members(object):
         return [template.format(address, own_address, doubt)]
 
     def _ask_data_node(self, address):
-        # type: (str) -> Optional[Identity]
+        # type: (str) -> t.Optional[Identity]
         versions = [member["version"] for member in self.listed if member["version"]]
         if not all(is_open_cluster(version) for version in versions):
             return None
@@ -138,7 +138,7 @@ class Members(object):
         return self._identity("data", status["address"], has_joined)
 
     def _ask_meta_node(self, address):
-        # type: (str) -> Optional[Identity]
+        # type: (str) -> t.Optional[Identity]
         target = dict(meta_target(self._params, address), timeout=PROBE_TIMEOUT)
         status = connection.query_server(target, self._connect(target).identify)
         if not status["reached"]:

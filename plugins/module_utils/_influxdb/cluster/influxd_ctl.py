@@ -14,11 +14,11 @@ __metaclass__ = type
 
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.error_output import failure_text
 from ..._host.paths import os_path, path_text
 from ..._http import connection
-from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..storage.backup import execute
 
 PROGRAM = {"type": "path", "default": "/usr/bin/influxd-ctl"}
@@ -30,7 +30,7 @@ OPTION = re.compile(r"^\s+-(\w+)", re.MULTILINE)
 
 
 def arguments(**options):
-    # type: (**Any) -> Dict[str, Dict[str, Any]]
+    # type: (**t.Any) -> dict[str, dict[str, t.Any]]
     """Return the arguments of AnsibleModule for a module that runs influxd-ctl; options are its own."""
     common = connection.arguments(META_HTTP_PORT)
     shared = {name: common[name] for name in ("host", "port", "ssl", "validate_certs")}
@@ -39,7 +39,7 @@ def arguments(**options):
 
 
 def command_line(params):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """Return the binary with the global options that select a meta node."""
     address = "{0}:{1}".format(connection.address(params["host"]), params["port"])
     argv = [params["program"], "-bind", address]
@@ -51,7 +51,7 @@ def command_line(params):
 
 
 def _select_options(params, supported):
-    # type: (Dict[str, Any], List[str]) -> List[str]
+    # type: (dict[str, t.Any], list[str]) -> list[str]
     """Return the options for one database if params names one, else for the whole cluster.
 
     supported: the names of the options in the command's help.
@@ -76,7 +76,7 @@ class InfluxdCtl(object):
     """A backup or restore command. Its options differ by version and are read from its help."""
 
     def __init__(self, params, run_command, command):
-        # type: (Dict[str, Any], Callable[[List[str]], Any], str) -> None
+        # type: (dict[str, t.Any], t.Callable[[list[str]], t.Any], str) -> None
         self._timeout = params["timeout"]
         self._run_command = run_command
         self._program = command_line(params)
@@ -94,7 +94,7 @@ class InfluxdCtl(object):
         self._command = [command] + self.options
 
     def require_usable(self, meta, path):
-        # type: (Any, str) -> None
+        # type: (t.Any, str) -> None
         """Refuse meta nodes that require authentication or have no leader. path is the argument of run()."""
         try:
             status = meta.status()
@@ -118,7 +118,7 @@ class InfluxdCtl(object):
             )
 
     def run(self, path, expected, remedy):
-        # type: (str, str, str) -> Any
+        # type: (str, str, str) -> t.Any
         """Run the command. expected and remedy go into its error. The caller must verify its effect."""
         argv = self._program + self._command + [path]
         return execute(argv, self._timeout, self._run_command, expected, remedy, STALL_TIMEOUT)

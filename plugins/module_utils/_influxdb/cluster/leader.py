@@ -10,19 +10,19 @@ __metaclass__ = type
 
 import collections
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._http import connection
-from ..._typing import Any, Callable, Dict, List  # noqa: F401
 
-MetaStatus = Dict[str, Any]
-Params = Dict[str, Any]
+MetaStatus = t.Dict[str, t.Any]
+Params = t.Dict[str, t.Any]
 
 Leader = collections.namedtuple("Leader", ["client", "status", "meta_nodes"])
 """The leader's client and status, and the status of every meta node that was queried, including the leader."""
 
 
 def find_leader(params, connect):
-    # type: (Params, Callable[[Params], Any]) -> Leader
+    # type: (Params, t.Callable[[Params], t.Any]) -> Leader
     """Query params["meta_nodes"] and return their leader. If only one is listed, the leader that it names is added.
 
     connect makes a MetaNode from the module's parameters and one address.
@@ -58,7 +58,7 @@ def _is_follower(status):
 
 
 def _select_leader(statuses):
-    # type: (List[MetaStatus]) -> MetaStatus
+    # type: (list[MetaStatus]) -> MetaStatus
     """Return the status of the first meta node that calls itself the leader. Fail if none does."""
     reached = [node for node in statuses if node["reached"]]
     if not reached:

@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401
+from ... import _annotations as t
 from ..._version_rules.influxdb import EMPTY_NAME_MEANS_ALL
 from ..api.index import ANY_NAME
 from ..api.query import Row, quote, rows_of  # noqa: F401 (read by type comments)
@@ -17,8 +17,8 @@ from ..api.splitter import Splitter
 from ..api.timestamps import LAST_TIME, parse_time
 from ..fingerprint.buckets import FIRST_TIME
 
-Shard = Dict[str, Any]
-Table = Dict[str, Any]
+Shard = t.Dict[str, t.Any]
+Table = t.Dict[str, t.Any]
 
 EARLIEST_POINT = FIRST_TIME + 2
 """InfluxDB reserves the two lowest times (MinNanoTime in models/time.go)."""
@@ -32,7 +32,7 @@ def whole_shard(shard, measurement):
 
 
 def bounds(shard):
-    # type: (Shard) -> Tuple[int, int]
+    # type: (Shard) -> tuple[int, int]
     """Return a shard's start and exclusive end in nanoseconds, within the times that a point can have."""
     start = parse_time(shard["start"])
     end = min(parse_time(shard["end"]), LAST_TIME + 1)
@@ -46,14 +46,14 @@ class LocalReader(object):
     """Queries the shards of one data node. client is connected to that node."""
 
     def __init__(self, client, node_id):
-        # type: (Any, int) -> None
+        # type: (t.Any, int) -> None
         self.client = client
         self._node_id = str(node_id)
         self._splitter = Splitter(self)
-        self._columns = {}  # type: Dict[Tuple[str, str], Dict[str, Set[str]]]
+        self._columns = {}  # type: dict[tuple[str, str], dict[str, set[str]]]
 
     def columns(self, shard):
-        # type: (Shard) -> Dict[str, Set[str]]
+        # type: (Shard) -> dict[str, set[str]]
         """Return the fields in a shard's retention policy by measurement, each as "name"::type. They are read once."""
         database = shard["database"]
         policy = shard["retention_policy"]
@@ -62,20 +62,20 @@ class LocalReader(object):
         return self._columns[database, policy]
 
     def parts(self, selection):
-        # type: (Selection) -> List[Selection]
+        # type: (Selection) -> list[Selection]
         """Divide a measurement into parts that the node can read in bounded memory."""
         return self._splitter.parts(selection)
 
     def ping(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         return self.client.ping()
 
     def stream(self, statement, database):
-        # type: (str, str) -> Iterator[Row]
+        # type: (str, str) -> t.Iterator[Row]
         return rows_of(self._tables(statement, database))
 
     def series(self, part, columns):
-        # type: (Selection, List[str]) -> Iterator[Table]
+        # type: (Selection, list[str]) -> t.Iterator[Table]
         """Stream the rows of a selection in chunks, each of one series."""
         return self._tables(part.select(u",".join(columns)) + u" GROUP BY *", part.database)
 
@@ -85,8 +85,8 @@ class LocalReader(object):
         return bool(tables)
 
     def _read_columns(self, database, policy):
-        # type: (str, str) -> Dict[str, Set[str]]
-        by_measurement = {}  # type: Dict[str, Set[str]]
+        # type: (str, str) -> dict[str, set[str]]
+        by_measurement = {}  # type: dict[str, set[str]]
         wildcard = u'""' if EMPTY_NAME_MEANS_ALL.applies_to(self._splitter.index.version()) else ANY_NAME
         for table in self._tables(u"SHOW FIELD KEYS FROM {0}.{1}".format(quote(policy), wildcard), database):
             columns = by_measurement.setdefault(table["name"], set())
@@ -96,6 +96,6 @@ class LocalReader(object):
         return by_measurement
 
     def _tables(self, statement, database):
-        # type: (str, str) -> Iterator[Table]
+        # type: (str, str) -> t.Iterator[Table]
         # node_id restricts a query to the node's own shards. A server without it still prefers its own replicas.
         return self.client.tables(statement, database, node_id=self._node_id)

@@ -21,11 +21,11 @@ __metaclass__ = type
 
 import collections
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list, problem_of
 from ..._http import connection
 from ..._http.addresses import resolve, split_address
 from ..._text import plural
-from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..._verdict import ACCEPT_PARTIAL
 from ..api.metadata import INTERNAL
 from .data_nodes import DataNodes
@@ -37,10 +37,10 @@ from .membership import REATTACH
 from .removal import require_redundant
 from .survival import has_majority
 
-Member = Dict[str, Any]
-MetaStatus = Dict[str, Any]
-Params = Dict[str, Any]
-Connect = Callable[[Params], Any]
+Member = t.Dict[str, t.Any]
+MetaStatus = t.Dict[str, t.Any]
+Params = t.Dict[str, t.Any]
+Connect = t.Callable[[Params], t.Any]
 
 POLLS = 20
 PAUSE = 0.5
@@ -53,7 +53,7 @@ _Change = collections.namedtuple("_Change", ["send", "warnings"])
 
 
 def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes, resolve=resolve):
-    # type: (Params, Connect, bool, Callable[[float], Any], Any, Callable[[str], List[str]]) -> Dict[str, Any]
+    # type: (Params, Connect, bool, t.Callable[[float], t.Any], t.Any, t.Callable[[str], list[str]]) -> dict[str, t.Any]
     """Return the result of influxdb_cluster_member. connect makes an AdminMetaNode from the parameters and a host."""
     kind = params["kind"]
     should_exist = params["state"] == "present"
@@ -63,7 +63,7 @@ def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes, resolve
     if should_exist and member:
         if kind == "data":
             _require_joined(leader.client, members.data_nodes, member["address"])
-        unchanged = {"changed": False, "member": member}  # type: Dict[str, Any]
+        unchanged = {"changed": False, "member": member}  # type: dict[str, t.Any]
         warnings = members.name_warnings(params["address"], own_address)
         return dict(unchanged, warnings=warnings) if warnings else unchanged
     if not member and own_address:
@@ -96,7 +96,7 @@ def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes, resolve
 
 
 def _result(members, params, address, member, warnings):
-    # type: (Members, Params, str, Optional[Member], List[str]) -> Dict[str, Any]
+    # type: (Members, Params, str, t.Optional[Member], list[str]) -> dict[str, t.Any]
     """Return the result of a request. It has changed nothing if only its response showed that the node is a member."""
     before = set(members.addresses(params["kind"]))
     if params["state"] == "present":
@@ -109,7 +109,7 @@ def _result(members, params, address, member, warnings):
 
 
 def _read_members(leader):
-    # type: (Leader) -> List[Member]
+    # type: (Leader) -> list[Member]
     members = leader.client.members()
     if not members:
         message = "The meta node shows no members, so it has lost its quorum"
@@ -129,7 +129,7 @@ def _require_unlisted(members, kind, address, own_address):
 
 
 def _already_absent(members, params):
-    # type: (Members, Params) -> Dict[str, Any]
+    # type: (Members, Params) -> dict[str, t.Any]
     """Return the unchanged result. Raises FleetError if the address seems to mean a member, which would stay."""
     address = params["address"]
     for member in members.listed:
@@ -145,7 +145,7 @@ def _already_absent(members, params):
 
 
 def _require_joined(leader, nodes, address):
-    # type: (Any, DataNodes, str) -> None
+    # type: (t.Any, DataNodes, str) -> None
     """Refuse a listed data node that has lost its meta directory, because add-data does nothing for it."""
     try:
         databases = nodes.databases(address)
@@ -162,7 +162,7 @@ def _require_joined(leader, nodes, address):
 
 
 def _await_change(params, connect, failure, sleep):
-    # type: (Params, Connect, Optional[FleetError], Callable[[float], Any]) -> Optional[Member]
+    # type: (Params, Connect, t.Optional[FleetError], t.Callable[[float], t.Any]) -> t.Optional[Member]
     """Wait until the metadata shows the change, and return the member, or None after a removal.
 
     failure: the request's error. If the server has answered with it, the first reading decides.
@@ -207,7 +207,7 @@ def _unconfirmed(params, cause, reason):
 
 
 def _prepare_addition(params, connect, leader, members, own_address, check_mode):
-    # type: (Params, Connect, Leader, Members, Optional[str], bool) -> _Change
+    # type: (Params, Connect, Leader, Members, t.Optional[str], bool) -> _Change
     """Fail unless the node can join. own_address: what it calls itself, if that is known."""
     nodes = members.data_nodes
     _require_cluster_address(params, members, own_address)
@@ -242,7 +242,7 @@ def _require_no_other_cluster(members, address):
 
 
 def _require_login(members, address, force):
-    # type: (Members, str, bool) -> List[str]
+    # type: (Members, str, bool) -> list[str]
     """Refuse a joining data node that would serve without the members' login. With force, return a warning."""
     problem = _login_problem(members, address)
     if not problem:
@@ -270,7 +270,7 @@ def _login_problem(members, address):
 
 
 def _require_cluster_address(params, members, own_address):
-    # type: (Params, Members, Optional[str]) -> None
+    # type: (Params, Members, t.Optional[str]) -> None
     """Refuse an address without a port, or with a data node's HTTP port."""
     host, _colon, port = params["address"].rpartition(":")
     if host and port.isdigit():
@@ -287,7 +287,7 @@ def _require_cluster_address(params, members, own_address):
 
 
 def _is_http_port(members, address, own_address):
-    # type: (Members, str, Optional[str]) -> bool
+    # type: (Members, str, t.Optional[str]) -> bool
     nodes = members.data_nodes
     _host, _colon, port = address.rpartition(":")
     if nodes.url(address).endswith(":" + port):
@@ -307,7 +307,7 @@ def _responds_to_this_host(params, connect, nodes):
 
 
 def _require_empty(nodes, address, force, check_mode):
-    # type: (DataNodes, str, bool, bool) -> List[str]
+    # type: (DataNodes, str, bool, bool) -> list[str]
     """Refuse a joining data node that has shards. Return a warning if check mode cannot tell."""
     try:
         shards = nodes.statistics(address, "shard")
@@ -390,7 +390,7 @@ def _silent_error(member):
 
 
 def _require_dispensable(leader, nodes, address, params):
-    # type: (Any, DataNodes, str, Params) -> List[str]
+    # type: (t.Any, DataNodes, str, Params) -> list[str]
     """Refuse a data node that alone has some values, in a shard or a hinted handoff queue. Return warnings."""
     owned_ids = []
     for shard in leader.shards():
@@ -417,7 +417,7 @@ def _require_dispensable(leader, nodes, address, params):
 
 
 def _query_all_meta_nodes(params, connect, leader):
-    # type: (Params, Connect, Leader) -> List[MetaStatus]
+    # type: (Params, Connect, Leader) -> list[MetaStatus]
     """Return the statuses known so far, and those of the other meta nodes, queried at their cluster address."""
     statuses = list(leader.meta_nodes)
     for member in leader.client.members():
@@ -427,7 +427,7 @@ def _query_all_meta_nodes(params, connect, leader):
 
 
 def _remaining_meta_nodes(params, connect, leader, leaving):
-    # type: (Params, Connect, Leader, Member) -> List[Params]
+    # type: (Params, Connect, Leader, Member) -> list[Params]
     """Return the meta nodes that can confirm a removal. The option meta_nodes may list only the leaving one."""
     remaining = []
     for node in _query_all_meta_nodes(params, connect, leader):
@@ -443,7 +443,7 @@ def _query_meta_node(params, connect, address):
 
 
 def _status_of(member, meta_nodes):
-    # type: (Member, List[MetaStatus]) -> Optional[MetaStatus]
+    # type: (Member, list[MetaStatus]) -> t.Optional[MetaStatus]
     """Return the status that a meta member has reported itself, or None if it has not responded."""
     for node in meta_nodes:
         if node["reached"] and node["raft_address"] == member["tcp_address"]:
@@ -452,7 +452,7 @@ def _status_of(member, meta_nodes):
 
 
 def _require_majority(leader, meta_nodes, without):
-    # type: (MetaStatus, List[MetaStatus], str) -> None
+    # type: (MetaStatus, list[MetaStatus], str) -> None
     """Refuse a change that leaves no majority. without: the Raft address of the leaving node, or "" if none leaves."""
     if has_majority(meta_nodes, leader["raft_address"], without, leaves=True):
         return

@@ -18,8 +18,8 @@ __metaclass__ = type
 
 import collections
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
-from ..._typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..formats.shards import CLIENT_FILE
 
@@ -34,13 +34,13 @@ Membership = collections.namedtuple("Membership", ["detached", "unknown"])
 
 
 def user_databases(shards):
-    # type: (List[Dict[str, Any]]) -> Set[str]
+    # type: (list[dict[str, t.Any]]) -> set[str]
     """Return the databases of the shards, except _internal."""
     return {shard["database"] for shard in shards} - {INTERNAL}
 
 
 def check_databases(addresses, shards, leader, data_nodes, sleep):
-    # type: (Iterable[str], List[Dict[str, Any]], Any, Any, Callable[[float], Any]) -> Membership
+    # type: (t.Iterable[str], list[dict[str, t.Any]], t.Any, t.Any, t.Callable[[float], t.Any]) -> Membership
     """Return which of the data nodes at these addresses lack databases of the shards, or cannot be queried."""
     expected = user_databases(shards)
     first = _query_databases(addresses, expected, data_nodes)
@@ -61,7 +61,7 @@ def check_databases(addresses, shards, leader, data_nodes, sleep):
 
 
 def _query_databases(addresses, expected, data_nodes):
-    # type: (Iterable[str], Set[str], Any) -> Membership
+    # type: (t.Iterable[str], set[str], t.Any) -> Membership
     """Ask each data node once whether it knows the expected databases."""
     detached = {}
     unknown = {}
@@ -80,7 +80,7 @@ def _query_databases(addresses, expected, data_nodes):
 
 
 def check_announcements(members, announced):
-    # type: (List[Dict[str, Any]], Dict[str, str]) -> Membership
+    # type: (list[dict[str, t.Any]], dict[str, str]) -> Membership
     """Return as unknown each member that reports another version than it has announced. announced is by address."""
     unknown = {}
     for member in members:

@@ -16,12 +16,12 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._http import connection
 from ..._http import session as http_session
 from ..._http.client import StdlibSession
 from ..._release import canonical
-from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from .transport import open_session
 
 HTTP_PORT = 8091
@@ -35,7 +35,7 @@ NO_TIME = "0001-01-01T00:00:00Z"
 
 
 def spec(**options):
-    # type: (Any) -> Dict[str, Any]
+    # type: (t.Any) -> dict[str, t.Any]
     """Return the arguments of AnsibleModule for a module that queries the meta nodes; options are its own."""
     common = dict(connection.arguments(HTTP_PORT), shared_secret={"type": "str", "no_log": True})
     # meta_nodes replaces it.
@@ -51,11 +51,11 @@ def spec(**options):
 class MetaNode(object):
     """A client of one meta node. session is a requests session."""
 
-    _version = None  # type: Optional[str]
+    _version = None  # type: t.Optional[str]
     """The version header of the latest response."""
 
     def __init__(self, params, session=None, clock=time.time):
-        # type: (Dict[str, Any], Any, Any) -> None
+        # type: (dict[str, t.Any], t.Any, t.Any) -> None
         self.url = connection.base_url(params)
         self._params = params
         self._clock = clock
@@ -66,7 +66,7 @@ class MetaNode(object):
             self._session.auth = (to_bytes(params["username"]), to_bytes(params["password"] or ""))
 
     def status(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the node's version, and the Raft addresses of itself, its leader (or None) and its peers."""
         with self._parsing("/status"):
             status = self._get("/status")
@@ -78,14 +78,14 @@ class MetaNode(object):
             }
 
     def identify(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the address that the node gives itself, and the Raft address of its leader or ""."""
         with self._parsing("/status"):
             status = self._get("/status")
             return {"address": status["httpAddr"], "leader": status["leader"]}
 
     def members(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return meta and data nodes by id. Without a quorum the list is empty, so query the leader."""
         with self._parsing("/show-cluster"):
             listing = self._get("/show-cluster")
@@ -97,7 +97,7 @@ class MetaNode(object):
             return sorted(members, key=lambda member: member["id"] or 0)
 
     def shards(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return all shards by id, with the state of each replica."""
         with self._parsing("/show-shards"):
             rows = self._get("/show-shards?verbose=true") or []
@@ -105,11 +105,11 @@ class MetaNode(object):
             return sorted(shards, key=lambda shard: shard["id"])
 
     def _get(self, path):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         return json.loads(self._send("GET", path, None))
 
     def _send(self, method, path, form):
-        # type: (str, str, Optional[Dict[str, str]]) -> str
+        # type: (str, str, t.Optional[dict[str, str]]) -> str
         """Return the body of a successful response."""
         code, text = self._exchange(method, path, form)
         if code not in (200, 204):
@@ -117,7 +117,7 @@ class MetaNode(object):
         return text
 
     def _exchange(self, method, path, form):
-        # type: (str, str, Optional[Dict[str, str]]) -> Tuple[int, str]
+        # type: (str, str, t.Optional[dict[str, str]]) -> tuple[int, str]
         """Return the status and body of the response."""
         with http_session.request_errors(self.url, SERVER):
             response = self._session.request(
@@ -132,7 +132,7 @@ class MetaNode(object):
         return response.status_code, to_text(response.content, errors="surrogate_or_replace")
 
     def _token(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the JWT header if a shared secret is set."""
         if not self._params["shared_secret"]:
             return {}
@@ -148,14 +148,14 @@ class MetaNode(object):
         return FleetError(message, "a successful response", "see the log of the meta node", reason="server")
 
     def _parsing(self, path):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         """Return a context in which a response of the wrong shape raises FleetError."""
         remedy = "check that host and port are those of a meta node, not of a data node"
         return connection.parsing(self.url, "GET " + path, "JSON of a meta node", remedy)
 
 
 def local_meta_node(params):
-    # type: (Dict[str, Any]) -> MetaNode
+    # type: (dict[str, t.Any]) -> MetaNode
     """Return a read-only client without credentials that needs only the standard library."""
     params = dict(params, ca_path=None, username=None, shared_secret=None, timeout=LOCAL_TIMEOUT)
     return MetaNode(params, StdlibSession(params, SERVER))
@@ -172,7 +172,7 @@ def token(user, secret, expires):
 
 
 def _token_part(fields):
-    # type: (Dict[str, Any]) -> bytes
+    # type: (dict[str, t.Any]) -> bytes
     return _base64url(to_bytes(json.dumps(fields, sort_keys=True)))
 
 
@@ -182,7 +182,7 @@ def _base64url(data):
 
 
 def _member(kind, row, address, http_address):
-    # type: (str, Dict[str, Any], str, str) -> Dict[str, Any]
+    # type: (str, dict[str, t.Any], str, str) -> dict[str, t.Any]
     """Convert a row of /show-cluster. address: what influxd-ctl calls the member."""
     # Early versions of InfluxDB Enterprise document no id for meta nodes.
     has_id = kind == "data" or "id" in row
@@ -199,7 +199,7 @@ def _member(kind, row, address, http_address):
 
 
 def _shard(row):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Convert a row of /show-shards."""
     return {
         "id": int(row["id"]),
@@ -216,14 +216,14 @@ def _shard(row):
 
 
 def _owners(rows):
-    # type: (List[Dict[str, Any]]) -> List[Dict[str, Any]]
+    # type: (list[dict[str, t.Any]]) -> list[dict[str, t.Any]]
     """Convert the owners of a shard, and sort them by id."""
     owners = [_owner(row) for row in rows]
     return sorted(owners, key=lambda owner: owner["id"])
 
 
 def _owner(row):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Convert one owner. Early versions of InfluxDB Enterprise report only id and address; the rest is None then."""
     return {
         "id": int(row["id"]),
@@ -236,7 +236,7 @@ def _owner(row):
 
 
 def _error(reported):
-    # type: (Any) -> Optional[str]
+    # type: (t.Any) -> t.Optional[str]
     """Return an owner's error as text, or None if it has none."""
     if reported is None or reported == "":
         return None
@@ -247,7 +247,7 @@ def _error(reported):
 
 
 def _version(text):
-    # type: (Optional[str]) -> Optional[str]
+    # type: (t.Optional[str]) -> t.Optional[str]
     """Return a reported version in its usual spelling, or None if it is blank or unknown."""
     if not text or text == "unknown":
         return None
@@ -255,7 +255,7 @@ def _version(text):
 
 
 def _time(text):
-    # type: (Optional[str]) -> Optional[str]
+    # type: (t.Optional[str]) -> t.Optional[str]
     """Return a reported time, or None if it is not set."""
     if not text or text == NO_TIME:
         return None

@@ -19,12 +19,12 @@ __metaclass__ = type
 
 import collections
 
-from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
+from ... import _annotations as t
 from ..api.timestamps import BILLION, parse_time
 from .survival import Replica, owners_that_lost, readable  # noqa: F401 (read by type comments)
 
-Owner = Dict[str, Any]
-Shard = Dict[str, Any]
+Owner = t.Dict[str, t.Any]
+Shard = t.Dict[str, t.Any]
 
 SLACK = 0.1
 """The tolerated imbalance, as a fraction of the average node size."""
@@ -71,7 +71,7 @@ def is_quiet(shard, now):
 
 
 def _urgency(shard):
-    # type: (Shard) -> Any
+    # type: (Shard) -> t.Any
     """Return the sort key that puts the shards with the fewest readable replicas first, and among them the largest."""
     return len(readable(shard)), -_largest_size(shard), shard["id"]
 
@@ -93,22 +93,22 @@ class Placement(object):
     """
 
     def __init__(self, shards, data_nodes, room, now):
-        # type: (List[Shard], List[str], Dict[str, int], str) -> None
-        self.steps = []  # type: List[Step]
-        self.without_room = []  # type: List[Shard]
-        self.held = dict.fromkeys(data_nodes, 0)  # type: Dict[str, int]
+        # type: (list[Shard], list[str], dict[str, int], str) -> None
+        self.steps = []  # type: list[Step]
+        self.without_room = []  # type: list[Shard]
+        self.held = dict.fromkeys(data_nodes, 0)  # type: dict[str, int]
         self._free_space = dict(room)
         self._now = now
         self._shards = sorted(shards, key=_urgency)
         # By shard id: the addresses of its owners after the steps.
-        self._owners = {}  # type: Dict[int, List[str]]
+        self._owners = {}  # type: dict[int, list[str]]
         for shard in shards:
             self._owners[shard["id"]] = [owner["address"] for owner in shard["owners"]]
             for owner in readable(shard):
                 self.held[owner["address"]] += owner["size"]
 
     def restore(self, damaged):
-        # type: (Set[Replica]) -> None
+        # type: (set[Replica]) -> None
         """Plan a copy onto each owner that has lost a shard, and the removal of each damaged replica that is readable.
 
         complete() then plans a new replica for each removed one.
@@ -171,7 +171,7 @@ class Placement(object):
         return owners[0]
 
     def _planned_shard_ids(self):
-        # type: () -> Set[int]
+        # type: () -> set[int]
         return {step.shard["id"] for step in self.steps}
 
     def _remove_surplus(self, shard):
@@ -189,7 +189,7 @@ class Placement(object):
             self._plan(Step(REMOVE, shard, fullest, None))
 
     def _next_move(self, shards):
-        # type: (List[Shard]) -> Optional[Step]
+        # type: (list[Shard]) -> t.Optional[Step]
         """Return a move from the fullest node to the emptiest one that can take a shard, or None if none helps."""
         fullest = max(self.held, key=lambda address: self.held[address])
         for destination in sorted(self.held, key=lambda address: self.held[address]):
@@ -203,7 +203,7 @@ class Placement(object):
         return None
 
     def _best_move(self, shards, source, destination, gap):
-        # type: (List[Shard], str, str, int) -> Optional[Step]
+        # type: (list[Shard], str, str, int) -> t.Optional[Step]
         """Return the move that brings two nodes closest together, or None. gap: the bytes that source holds more."""
         moves = []
         for shard in shards:

@@ -18,22 +18,22 @@ __metaclass__ = type
 
 import collections
 
+from ... import _annotations as t
 from ..._errors import name_list
-from ..._typing import Any, Dict, Iterable, List, Set  # noqa: F401
 from ..api.metadata import INTERNAL
 from .membership import REATTACH, Membership  # noqa: F401 (read by type comments)
 from .survival import Replica  # noqa: F401 (read by type comments)
 
-Member = Dict[str, Any]
-MetaStatus = Dict[str, Any]
-Problem = Dict[str, Any]
-Shard = Dict[str, Any]
+Member = t.Dict[str, t.Any]
+MetaStatus = t.Dict[str, t.Any]
+Problem = t.Dict[str, t.Any]
+Shard = t.Dict[str, t.Any]
 
 REBALANCE = "What to do: run the playbook dbfleet.upgrade.influxdb_rebalance"
 
 
 def member_problems(meta_nodes, leader, members):
-    # type: (List[MetaStatus], MetaStatus, List[Member]) -> List[Problem]
+    # type: (list[MetaStatus], MetaStatus, list[Member]) -> list[Problem]
     """Return the problems of meta nodes that are unreachable or disagree, and of members without a version."""
     problems = []
     for node in meta_nodes:
@@ -84,7 +84,7 @@ def is_explained_by_detachment(problem, membership):
 
 
 def membership_problems(membership, responding):
-    # type: (Membership, Set[str]) -> List[Problem]
+    # type: (Membership, set[str]) -> list[Problem]
     """Return a problem for each data node that is detached, or that responds to this host and could not be checked."""
     problems = []
     for address, databases in sorted(membership.detached.items()):
@@ -101,7 +101,7 @@ def membership_problems(membership, responding):
 
 
 def shard_problems(shards, lost, data_node_count):
-    # type: (List[Shard], Set[Replica], int) -> List[Problem]
+    # type: (list[Shard], set[Replica], int) -> list[Problem]
     """Return the problems of lost, under-replicated, unreplicated and unowned shards.
 
     lost: the replicas that running members lack. A member that is down has its own problem, and counts as an owner.
@@ -145,7 +145,7 @@ def shard_problems(shards, lost, data_node_count):
 
 
 def _shard_problem(problem_id, affected, shard_count, text):
-    # type: (str, List[Shard], int, str) -> Problem
+    # type: (str, list[Shard], int, str) -> Problem
     """Return the problem of the affected shards, with their owners as its members. text continues "Shards in ..."."""
     databases = {shard["database"] for shard in affected}
     message = "Shards in {0} ({1} of {2}) {3}".format(name_list(sorted(databases)), len(affected), shard_count, text)
@@ -154,7 +154,7 @@ def _shard_problem(problem_id, affected, shard_count, text):
 
 
 def _problem(problem_id, message, members=(), databases=()):
-    # type: (str, str, Iterable[str], Iterable[str]) -> Problem
+    # type: (str, str, t.Iterable[str], t.Iterable[str]) -> Problem
     return {
         "id": problem_id,
         "message": message.rstrip(".") + ".",

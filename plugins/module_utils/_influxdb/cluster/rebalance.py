@@ -22,10 +22,10 @@ import threading
 import time
 from collections import Counter
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list
 from ..._host.progress import speed
 from ..._host.threads import thread_pool
-from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from .cluster import read_cluster
 from .damage import damaged_replicas
@@ -49,11 +49,11 @@ from .shard import owner_at, reject_bad_copy
 from .survival import Replica, lost_replicas, readable
 from .truncation import truncate
 
-Cluster = Dict[str, Any]
-Params = Dict[str, Any]
-Shard = Dict[str, Any]
-Clock = Callable[[], float]
-Sleep = Callable[[float], Any]
+Cluster = t.Dict[str, t.Any]
+Params = t.Dict[str, t.Any]
+Shard = t.Dict[str, t.Any]
+Clock = t.Callable[[], float]
+Sleep = t.Callable[[float], t.Any]
 
 ROUND = 30
 """Seconds of copying between inspections, so that a bad replica does not serve for long."""
@@ -91,7 +91,7 @@ class Rebalance(object):
     """One run. connect makes an AdminMetaNode from the parameters and one address. on_progress receives progress."""
 
     def __init__(self, params, connect, on_progress, clock=time.time, sleep=time.sleep, data_nodes=DataNodes):
-        # type: (Params, Callable[[Params], Any], Callable[[Dict[str, Any]], Any], Clock, Sleep, Any) -> None
+        # type: (Params, t.Callable[[Params], t.Any], t.Callable[[dict[str, t.Any]], t.Any], Clock, Sleep, t.Any) -> None
         self._params = params
         self._data_nodes = data_nodes
         self._connect = connect
@@ -104,13 +104,13 @@ class Rebalance(object):
         self._byte_tally = _Tally()
         self._failed_copies = Counter()  # type: Counter[int]
         # The replicas that are still to be restored.
-        self._damaged = set()  # type: Set[Replica]
+        self._damaged = set()  # type: set[Replica]
         self._is_damage_known = False
-        self._warnings = set()  # type: Set[str]
+        self._warnings = set()  # type: set[str]
         self._free_space = dict(params["room"] or {})
 
     def run(self, check_mode):
-        # type: (bool) -> Dict[str, Any]
+        # type: (bool) -> dict[str, t.Any]
         """Return the result of influxdb_cluster_rebalance. A failure says whether this run has changed anything."""
         try:
             return self._run(check_mode)
@@ -119,7 +119,7 @@ class Rebalance(object):
             raise
 
     def _run(self, check_mode):
-        # type: (bool) -> Dict[str, Any]
+        # type: (bool) -> dict[str, t.Any]
         cluster = self._assess_damage()
         truncated = self._truncate(cluster, check_mode)
         self._changed = bool(truncated)
@@ -156,7 +156,7 @@ class Rebalance(object):
             "data_nodes": placement.held,
             "warnings": sorted(self._warnings),
             "comparison": None,
-        }  # type: Dict[str, Any]
+        }  # type: dict[str, t.Any]
         # Also if this run changed nothing: an earlier one may have failed or been killed.
         if self._params["compare"] and not check_mode:
             result["comparison"] = self._compare_replicas(cluster)
@@ -200,7 +200,7 @@ class Rebalance(object):
             self._sleep(HEALTH_PAUSE)
 
     def _blocker(self, cluster):
-        # type: (Cluster) -> Optional[FleetError]
+        # type: (Cluster) -> t.Optional[FleetError]
         """Return why the cluster cannot be rebalanced, or None."""
         for problem in cluster["problems"]:
             if not problem["id"].startswith("shard-"):
@@ -226,7 +226,7 @@ class Rebalance(object):
         )
 
     def _truncate(self, cluster, check_mode):
-        # type: (Cluster, bool) -> List[int]
+        # type: (Cluster, bool) -> list[int]
         """Truncate the current shards if that helps and is allowed, and return their ids."""
         if not self._would_truncation_help(cluster) or not self._params["truncate"]:
             return []
@@ -271,7 +271,7 @@ class Rebalance(object):
         return placement
 
     def _ready_steps(self, placement):
-        # type: (Placement) -> List[Step]
+        # type: (Placement) -> list[Step]
         """Return the steps that can be done now."""
         removals = [step for step in placement.steps if step.action == REMOVE]
         # Incomplete replicas go before anything else, because they serve queries.
@@ -287,7 +287,7 @@ class Rebalance(object):
         return step.action == COPY and not has_failed_before and is_quiet(step.shard, self._now())
 
     def _run_round(self, steps):
-        # type: (List[Step]) -> None
+        # type: (list[Step]) -> None
         """Copy for one round, check the new replicas, and only then remove surplus ones. Raise the first error last."""
         copied, errors = self._copy([step for step in steps if step.action != REMOVE])
         leader = find_leader(self._params, self._connect).client
@@ -314,7 +314,7 @@ class Rebalance(object):
             raise errors[0]
 
     def _remove(self, leader, nodes, address, planned_ids):
-        # type: (Any, DataNodes, str, List[int]) -> None
+        # type: (t.Any, DataNodes, str, list[int]) -> None
         """Remove a node's replicas of the planned shards."""
         shard_ids = []
         for shard in leader.shards():
@@ -330,20 +330,20 @@ class Rebalance(object):
             self._changed = True
 
     def _compare_replicas(self, cluster):
-        # type: (Cluster) -> Dict[str, Any]
+        # type: (Cluster) -> dict[str, t.Any]
         """Compare all replicas, and return the record."""
         nodes = self._data_nodes(self._params, cluster["members"])
         return require_equal(nodes, _user_shards(cluster), self._params["accept"], self._sleep)
 
     def _copy(self, steps):
-        # type: (List[Step]) -> Tuple[List[Step], List[FleetError]]
+        # type: (list[Step]) -> tuple[list[Step], list[FleetError]]
         """Copy several shards at a time. Return the steps that were done, and the errors.
 
         No further copy starts after an error, or after ROUND seconds.
         """
         leader_status = find_leader(self._params, self._connect).status
-        copied = []  # type: List[Step]
-        errors = []  # type: List[FleetError]
+        copied = []  # type: list[Step]
+        errors = []  # type: list[FleetError]
         deadline = self._clock() + ROUND
         counting = threading.Lock()
 
@@ -390,25 +390,25 @@ class Rebalance(object):
             "shards_total": self._shard_tally.done + self._shard_tally.left,
             "bytes_done": self._byte_tally.done,
             "bytes_total": self._byte_tally.done + self._byte_tally.left,
-        }  # type: Dict[str, Any]
+        }  # type: dict[str, t.Any]
         seconds = self._clock() - self._started
         progress.update(speed(0, progress["bytes_done"], progress["bytes_total"], seconds))
         self._on_progress(progress)
 
 
 def _data_node_addresses(cluster):
-    # type: (Cluster) -> List[str]
+    # type: (Cluster) -> list[str]
     return [member["address"] for member in cluster["members"] if member["kind"] == "data"]
 
 
 def _user_shards(cluster):
-    # type: (Cluster) -> List[Shard]
+    # type: (Cluster) -> list[Shard]
     """Return the shards of all databases except _internal."""
     return [shard for shard in cluster["shards"] if shard["database"] != INTERNAL]
 
 
 def _unread_shard_ids(shards):
-    # type: (List[Shard]) -> List[int]
+    # type: (list[Shard]) -> list[int]
     """Return the shards whose owners report no shard at all. Other unreadable shards were never written."""
     reporting = {owner["address"] for shard in shards for owner in readable(shard)}
     unread = []
@@ -420,7 +420,7 @@ def _unread_shard_ids(shards):
 
 
 def _step_result(step):
-    # type: (Step) -> Dict[str, Any]
+    # type: (Step) -> dict[str, t.Any]
     """Return a step as the module reports it."""
     return {
         "action": step.action,

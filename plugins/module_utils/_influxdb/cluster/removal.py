@@ -20,15 +20,15 @@ __metaclass__ = type
 
 import collections
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list
-from ..._typing import Any, Dict, List, Sequence, Set  # noqa: F401
 from ..._verdict import ACCEPT_PARTIAL
 from .changes import after_change
 from .data_nodes import DataNodes  # noqa: F401 (read by type comments)
 from .replicas import ACCEPT_DIFFERENT, MISSED_DELETION, Comparison, Pair
 from .survival import Replica, owners_that_lost, readable, serving_owners
 
-Shard = Dict[str, Any]
+Shard = t.Dict[str, t.Any]
 
 ACCEPT = {"type": "list", "elements": "str", "default": [], "choices": [ACCEPT_DIFFERENT, ACCEPT_PARTIAL]}
 """The option accept of the modules that remove replicas."""
@@ -42,7 +42,7 @@ _FileCheck = collections.namedtuple("_FileCheck", ["deleted", "unchecked"])
 
 
 def require_redundant(leader, nodes, address, shard_ids, accept=(), is_gone=False):
-    # type: (Any, DataNodes, str, List[int], Sequence[str], bool) -> List[str]
+    # type: (t.Any, DataNodes, str, list[int], t.Sequence[str], bool) -> list[str]
     """Fail unless a node's replicas of these shards can be removed without loss. Return warnings.
 
     is_gone: the user says that the node is down permanently. If the meta nodes cannot read a replica of it either, only
@@ -58,8 +58,8 @@ def require_redundant(leader, nodes, address, shard_ids, accept=(), is_gone=Fals
     if held_alone:
         raise _last_replica_error(address, held_alone)
 
-    pairs_by_shard = {}  # type: Dict[int, List[Pair]]
-    all_pairs = []  # type: List[Pair]
+    pairs_by_shard = {}  # type: dict[int, list[Pair]]
+    all_pairs = []  # type: list[Pair]
     for shard in leaving:
         pairs = [Pair(shard["id"], address, other) for other in _other_owners(shard, address)]
         pairs_by_shard[shard["id"]] = pairs
@@ -85,7 +85,7 @@ def require_redundant(leader, nodes, address, shard_ids, accept=(), is_gone=Fals
 
 
 def remove_replica(leader, shard_id, address):
-    # type: (Any, int, str) -> None
+    # type: (t.Any, int, str) -> None
     """Remove a replica, without any check of its values. Fail if the metadata still lists it."""
     leader.remove_shard(shard_id, address)
     # influxd-ctl may exit with 0 and do nothing.
@@ -98,21 +98,21 @@ def remove_replica(leader, shard_id, address):
 
 
 def _other_owners(shard, address):
-    # type: (Shard, str) -> List[str]
+    # type: (Shard, str) -> list[str]
     """Return the addresses of the owners that serve a shard, without this one."""
     return [other for other in serving_owners(shard) if other != address]
 
 
 def _check_files(nodes, address, shards):
-    # type: (DataNodes, str, List[Shard]) -> _FileCheck
+    # type: (DataNodes, str, list[Shard]) -> _FileCheck
     """Ask the other owners that can read these shards whether the files still exist."""
-    shards_by_owner = {}  # type: Dict[str, List[Shard]]
+    shards_by_owner = {}  # type: dict[str, list[Shard]]
     for shard in shards:
         others = {owner["address"] for owner in readable(shard)} - {address}
         for other in others:
             shards_by_owner.setdefault(other, []).append(shard)
 
-    deleted = set()  # type: Set[Replica]
+    deleted = set()  # type: set[Replica]
     unchecked = []
     for other, its_shards in shards_by_owner.items():
         deleted_ids = nodes.without_files(other, its_shards)
@@ -124,7 +124,7 @@ def _check_files(nodes, address, shards):
 
 
 def _require_on_disk(pairs, deleted):
-    # type: (List[Pair], Set[Replica]) -> List[Pair]
+    # type: (list[Pair], set[Replica]) -> list[Pair]
     """Return those of one shard's pairs whose other replica would survive a restart. Fail if there is none."""
     on_disk = [pair for pair in pairs if (pair.shard, pair.other) not in deleted]
     if on_disk:
@@ -141,7 +141,7 @@ def _require_on_disk(pairs, deleted):
 
 
 def _last_replica_error(address, shards):
-    # type: (str, List[Shard]) -> FleetError
+    # type: (str, list[Shard]) -> FleetError
     shard_ids = name_list([shard["id"] for shard in shards])
     databases = name_list(sorted({shard["database"] for shard in shards}))
     return FleetError(
@@ -153,7 +153,7 @@ def _last_replica_error(address, shards):
 
 
 def _require_complete(comparison, pairs, accept, is_known_lost):
-    # type: (Comparison, List[Pair], Sequence[str], bool) -> None
+    # type: (Comparison, list[Pair], t.Sequence[str], bool) -> None
     """Fail unless another replica of one shard was read, and has every value of the leaving one.
 
     is_known_lost: the user and the meta nodes agree that the leaving replica is gone, so it need not have been read.

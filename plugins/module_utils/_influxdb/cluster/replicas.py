@@ -25,9 +25,9 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._text import plural
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..._verdict import objection
 from ..api.selection import SHORTEST, Selection, within_limits  # noqa: F401 (read by type comments)
 from ..api.timestamps import BILLION, format_time, parse_time
@@ -37,10 +37,10 @@ from .hinted_handoff import await_delivery
 from .local_reader import LocalReader, bounds, whole_shard  # noqa: F401 (read by type comments)
 from .routing import Routing, groups_of, series_key
 
-Shard = Dict[str, Any]
-Sleep = Callable[[float], Any]
-Period = Tuple[int, int]  # start and exclusive end, in nanoseconds
-Value = Tuple[int, str, str, Any]  # time, series key, column and value; a plain tuple, because there are many
+Shard = t.Dict[str, t.Any]
+Sleep = t.Callable[[float], t.Any]
+Period = t.Tuple[int, int]  # start and exclusive end, in nanoseconds
+Value = t.Tuple[int, str, str, t.Any]  # time, series key, column and value; a plain tuple, because there are many
 
 WINDOW = 100000
 """Values per node that are held in memory at once."""
@@ -82,20 +82,20 @@ class Comparison(object):
     """
 
     def __init__(self, nodes, shards, sleep=time.sleep, period=None):
-        # type: (DataNodes, List[Shard], Sleep, Optional[Period]) -> None
+        # type: (DataNodes, list[Shard], Sleep, t.Optional[Period]) -> None
         """shards: all shards of the cluster. period narrows the comparison of the shards that overlap it."""
-        self.lacks = {}  # type: Dict[Pair, str]
-        self.unread = {}  # type: Dict[str, str]
-        self.values = collections.Counter()  # type: collections.Counter[Tuple[int, str]]
+        self.lacks = {}  # type: dict[Pair, str]
+        self.unread = {}  # type: dict[str, str]
+        self.values = collections.Counter()  # type: collections.Counter[tuple[int, str]]
         self._nodes = nodes
         self._groups = groups_of(shards)
         self._sleep = sleep
         self._period = period
-        self._readers = {}  # type: Dict[str, LocalReader]
-        self._failed_old_owners = set()  # type: Set[str]
+        self._readers = {}  # type: dict[str, LocalReader]
+        self._failed_old_owners = set()  # type: set[str]
 
     def run(self, pairs):
-        # type: (List[Pair]) -> Comparison
+        # type: (list[Pair]) -> Comparison
         """Compare the pairs, one shard group at a time, and return this object."""
         pairs_by_shard = collections.defaultdict(list)
         for pair in pairs:
@@ -107,11 +107,11 @@ class Comparison(object):
         return self
 
     def _compare_group(self, shard, pairs):
-        # type: (Shard, List[Pair]) -> None
+        # type: (Shard, list[Pair]) -> None
         """Compare every column that any of the nodes has. shard stands for its group: all have its time range."""
         routing = Routing(shard, self._groups)
         columns_by_node = self._read_nodes(pairs, lambda _address, reader: reader.columns(shard))
-        all_columns = collections.defaultdict(set)  # type: Dict[str, Set[str]]
+        all_columns = collections.defaultdict(set)  # type: dict[str, set[str]]
         for node_columns in columns_by_node.values():
             for measurement, columns in node_columns.items():
                 all_columns[measurement] |= columns
@@ -126,13 +126,13 @@ class Comparison(object):
                     self._compare_scan(_Scan(part, batch, routing), pairs)
 
     def _parts(self, selection, pairs):
-        # type: (Selection, List[Pair]) -> List[Selection]
+        # type: (Selection, list[Pair]) -> list[Selection]
         """Return the finest division that any of the nodes needs. Each one covers the series of all nodes."""
         parts_by_node = self._read_nodes(pairs, lambda _address, reader: reader.parts(selection))
         return max([[selection]] + list(parts_by_node.values()), key=len)
 
     def _compare_scan(self, scan, pairs):
-        # type: (_Scan, List[Pair]) -> None
+        # type: (_Scan, list[Pair]) -> None
         """Compare the digests of a scan, and then the values of the pairs whose digests differ."""
         summaries = self._read_nodes(pairs, scan.summarize)
         replicas = {(pair.shard, address) for pair in pairs for address in (pair.holder, pair.other)}
@@ -141,7 +141,7 @@ class Comparison(object):
                 self.values[shard_id, address] += summaries[address].value_counts[shard_id]
 
         suspects = [pair for pair in self._undecided(pairs) if _digests_differ(pair, summaries)]
-        witnesses = []  # type: List[Pair]
+        witnesses = []  # type: list[Pair]
         if any(summary.digests[UNKNOWN_SHARD] for summary in summaries.values()):
             # A value of an unknown shard may belong on any node of the group, also on one that has no difference.
             witnesses = pairs
@@ -154,7 +154,7 @@ class Comparison(object):
                 windows += window.split()
 
     def _compare_window(self, window, pairs, witnesses):
-        # type: (_Scan, List[Pair], List[Pair]) -> None
+        # type: (_Scan, list[Pair], list[Pair]) -> None
         """Record the earliest value that each pair lacks in every read of a window. The witnesses are only read."""
         missing = self._read_missing(window, pairs, witnesses)
         for pause in RECHECKS:
@@ -174,16 +174,16 @@ class Comparison(object):
                 self.lacks[pair] = to_native(sentence)
 
     def _in_truncated_shards(self, window, missing):
-        # type: (_Scan, Dict[Pair, Set[Value]]) -> Dict[Pair, Set[Value]]
+        # type: (_Scan, dict[Pair, set[Value]]) -> dict[Pair, set[Value]]
         """Return the missing values that are in another shard of their holder: they were written before its truncation."""
-        questions_by_owner = collections.defaultdict(list)  # type: Dict[str, List[Tuple[Pair, Value]]]
+        questions_by_owner = collections.defaultdict(list)  # type: dict[str, list[tuple[Pair, Value]]]
         for pair, values in missing.items():
             for value in values:
                 moment, key, _column, _content = value
                 for address in window.routing.owners_before_truncation(key, moment, pair.holder, pair.shard):
                     questions_by_owner[address].append((pair, value))
 
-        found = collections.defaultdict(set)  # type: Dict[Pair, Set[Value]]
+        found = collections.defaultdict(set)  # type: dict[Pair, set[Value]]
         for address, questions in questions_by_owner.items():
             on_owner = self._read_old_owner(window, address)
             for pair, value in questions:
@@ -192,7 +192,7 @@ class Comparison(object):
         return found
 
     def _read_old_owner(self, window, address):
-        # type: (_Scan, str) -> Dict[Value, Optional[int]]
+        # type: (_Scan, str) -> dict[Value, t.Optional[int]]
         """Return the values of an owner of a truncated shard, or none once it has failed.
 
         Its failure is not reported as unread, because the node may belong to no pair. The values stay missing.
@@ -206,13 +206,13 @@ class Comparison(object):
             return {}
 
     def _read_missing(self, window, pairs, witnesses):
-        # type: (_Scan, List[Pair], List[Pair]) -> Dict[Pair, Set[Value]]
+        # type: (_Scan, list[Pair], list[Pair]) -> dict[Pair, set[Value]]
         """Read a window from the nodes, and return the values that each undecided pair lacks."""
         values_by_node = self._read_nodes(pairs + witnesses, window.read_values)
         return {pair: _missing_values(pair, values_by_node) for pair in self._undecided(pairs)}
 
     def _undecided(self, pairs):
-        # type: (List[Pair]) -> List[Pair]
+        # type: (list[Pair]) -> list[Pair]
         """Return the pairs that have shown no lack so far, and whose nodes can both be read."""
         return [
             pair
@@ -221,7 +221,7 @@ class Comparison(object):
         ]
 
     def _read_nodes(self, pairs, read):
-        # type: (List[Pair], Callable[[str, LocalReader], Any]) -> Dict[str, Any]
+        # type: (list[Pair], t.Callable[[str, LocalReader], t.Any]) -> dict[str, t.Any]
         """Return read(address, reader) by address, for the nodes of the pairs. A node that fails is not read again."""
         addresses = {address for pair in pairs for address in (pair.holder, pair.other)}
         results = {}
@@ -240,7 +240,7 @@ class Comparison(object):
 
 
 def _digests_differ(pair, summaries):
-    # type: (Pair, Dict[str, _Summary]) -> bool
+    # type: (Pair, dict[str, _Summary]) -> bool
     """Return whether the holder has rows, in the pair's shard or an unknown one, that the other node may lack."""
     for shard_id in (pair.shard, UNKNOWN_SHARD):
         digest = summaries[pair.holder].digests[shard_id]
@@ -250,7 +250,7 @@ def _digests_differ(pair, summaries):
 
 
 def _missing_values(pair, values_by_node):
-    # type: (Pair, Dict[str, Dict[Value, Optional[int]]]) -> Set[Value]
+    # type: (Pair, dict[str, dict[Value, t.Optional[int]]]) -> set[Value]
     """Return the values that the holder has in the pair's shard, and the other node lacks."""
     missing = set()
     on_other = values_by_node[pair.other]
@@ -276,8 +276,8 @@ class _Scan(collections.namedtuple("_Scan", ["selection", "columns", "routing"])
 
         def summarize_part(part):
             # type: (Selection) -> _Summary
-            digests = collections.Counter()  # type: collections.Counter[Optional[int]]
-            value_counts = collections.Counter()  # type: collections.Counter[Optional[int]]
+            digests = collections.Counter()  # type: collections.Counter[t.Optional[int]]
+            value_counts = collections.Counter()  # type: collections.Counter[t.Optional[int]]
             for shard_id, key, row in self._rows(address, reader, part):
                 row_hash = hashlib.sha256(repr((key, row)).encode("utf-8"))
                 digests[shard_id] += int(row_hash.hexdigest(), 16)
@@ -293,9 +293,9 @@ class _Scan(collections.namedtuple("_Scan", ["selection", "columns", "routing"])
         return total
 
     def read_values(self, address, reader):
-        # type: (str, LocalReader) -> Dict[Value, Optional[int]]
+        # type: (str, LocalReader) -> dict[Value, t.Optional[int]]
         """Return a node's values, each with its shard id. Raise _WindowFullError if split() is needed and possible."""
-        shard_ids = {}  # type: Dict[Value, Optional[int]]
+        shard_ids = {}  # type: dict[Value, t.Optional[int]]
         can_split = self.selection.end - self.selection.start > SHORTEST
 
         def read_part(part):
@@ -313,11 +313,11 @@ class _Scan(collections.namedtuple("_Scan", ["selection", "columns", "routing"])
         return shard_ids
 
     def split(self):
-        # type: () -> List[_Scan]
+        # type: () -> list[_Scan]
         """Return up to eight windows that cover this one, the earliest last."""
         parts = [self.selection]
         for _halving in range(HALVINGS):
-            halves = []  # type: List[Selection]
+            halves = []  # type: list[Selection]
             for part in parts:
                 # A range that is too short has no halves.
                 halves += part.by_time() or [part]
@@ -325,7 +325,7 @@ class _Scan(collections.namedtuple("_Scan", ["selection", "columns", "routing"])
         return [self._replace(selection=part) for part in reversed(parts)]
 
     def _rows(self, address, reader, part):
-        # type: (str, LocalReader, Selection) -> Iterator[Tuple[Optional[int], str, List[Any]]]
+        # type: (str, LocalReader, Selection) -> t.Iterator[tuple[t.Optional[int], str, list[t.Any]]]
         """Yield the shard id, the series key and the row itself for each of a node's rows."""
         for table in reader.series(part, self.columns):
             key = series_key(part.measurement, table.get("tags") or {})
@@ -360,7 +360,7 @@ def _was_written_during(shard, period):
 
 
 def require_equal(nodes, shards, accept, sleep, since=None):
-    # type: (DataNodes, List[Shard], List[str], Sleep, Optional[float]) -> Dict[str, Any]
+    # type: (DataNodes, list[Shard], list[str], Sleep, t.Optional[float]) -> dict[str, t.Any]
     """Wait for hinted handoff, compare the replicas, and return the record.
 
     Fail on a difference or an unread node, unless accept waives it. since: compare only what was written from this time
@@ -388,7 +388,7 @@ def require_equal(nodes, shards, accept, sleep, since=None):
 
 
 def compare_all(nodes, shards, sleep=time.sleep, period=None):
-    # type: (DataNodes, List[Shard], Sleep, Optional[Period]) -> Dict[str, Any]
+    # type: (DataNodes, list[Shard], Sleep, t.Optional[Period]) -> dict[str, t.Any]
     """Compare all replicas of each shard with each other, and return a comparison record (see _verdict)."""
     pairs = []
     for shard in shards:

@@ -20,11 +20,11 @@ __metaclass__ = type
 import collections
 import re
 
-from ..._typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401
+from ... import _annotations as t
 from ..api.timestamps import parse_time
 from .local_reader import bounds
 
-Shard = Dict[str, Any]
+Shard = t.Dict[str, t.Any]
 
 FNV_OFFSET = 0xCBF29CE484222325
 FNV_PRIME = 0x100000001B3
@@ -39,7 +39,7 @@ _GroupSpan = collections.namedtuple("_GroupSpan", ["start", "end", "group"])
 
 
 def series_key(measurement, tags):
-    # type: (str, Dict[str, str]) -> str
+    # type: (str, dict[str, str]) -> str
     """Return a series key as in line protocol: escaped, with sorted tags, and without empty ones."""
     escaped_tags = []
     for name, value in tags.items():
@@ -52,7 +52,7 @@ def series_key(measurement, tags):
 
 
 def series_hash(key):
-    # type: (str) -> Optional[int]
+    # type: (str) -> t.Optional[int]
     """Return the 64-bit FNV-1a hash by which a server chooses a shard, or None if the key's bytes are unknown."""
     if REPLACEMENT in key:
         return None
@@ -63,9 +63,9 @@ def series_hash(key):
 
 
 def groups_of(shards):
-    # type: (List[Shard]) -> List[List[Shard]]
+    # type: (list[Shard]) -> list[list[Shard]]
     """Split shards into shard groups, both in order of id."""
-    groups = {}  # type: Dict[int, List[Shard]]
+    groups = {}  # type: dict[int, list[Shard]]
     for shard in sorted(shards, key=lambda shard: shard["id"]):
         groups.setdefault(shard["group"], []).append(shard)
     return [groups[group_id] for group_id in sorted(groups)]
@@ -75,7 +75,7 @@ class Routing(object):
     """Routes the points in the time range of one shard. groups: all shard groups, from groups_of()."""
 
     def __init__(self, shard, groups):
-        # type: (Shard, List[List[Shard]]) -> None
+        # type: (Shard, list[list[Shard]]) -> None
         before_truncation = []
         after_truncation = []
         for group in groups:
@@ -92,7 +92,7 @@ class Routing(object):
         self._has_truncation = any(span.group[0]["truncated"] for span in self._spans)
 
     def spans(self, key, address):
-        # type: (str, str) -> List[Tuple[int, int, int]]
+        # type: (str, str) -> list[tuple[int, int, int]]
         """Return start, end and id of a node's shards for a series. A point belongs to the first that has its time."""
         hashed = series_hash(key)
         spans = []
@@ -103,11 +103,11 @@ class Routing(object):
         return spans
 
     def owners_before_truncation(self, key, moment, address, shard_id):
-        # type: (str, int, str, int) -> Set[str]
+        # type: (str, int, str, int) -> set[str]
         """Return the other nodes that have a node's point only if it is in a truncated shard, and not in shard_id."""
         if not self._has_truncation:  # saves the hash, which is slow
             return set()
-        old_owners = set()  # type: Set[str]
+        old_owners = set()  # type: set[str]
         new_owners = {address}
         hashed = series_hash(key)
         for start, end, group in self._spans:
@@ -123,7 +123,7 @@ class Routing(object):
 
 
 def _shard_of(hashed, group):
-    # type: (Optional[int], List[Shard]) -> Optional[Shard]
+    # type: (t.Optional[int], list[Shard]) -> t.Optional[Shard]
     """Return a group's shard for the hash of a series, or None if that is unknown."""
     if hashed is not None:
         return group[hashed % len(group)]

@@ -17,9 +17,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._http.addresses import resolve
-from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from .changes import after_change
 from .damage import confirmed_losses
 from .data_nodes import DataNodes
@@ -29,13 +29,13 @@ from .placement import COPY, Step, is_closed
 from .removal import remove_replica, require_redundant
 from .replicas import Comparison, Pair
 
-Owner = Dict[str, Any]
-Params = Dict[str, Any]
-Shard = Dict[str, Any]
+Owner = t.Dict[str, t.Any]
+Params = t.Dict[str, t.Any]
+Shard = t.Dict[str, t.Any]
 
 
 def set_copy(params, connect, check_mode, now, data_nodes=DataNodes, resolve=resolve):
-    # type: (Params, Callable[[Params], Any], bool, str, Any, Any) -> Dict[str, Any]
+    # type: (Params, t.Callable[[Params], t.Any], bool, str, t.Any, t.Any) -> dict[str, t.Any]
     """Return the result of influxdb_cluster_shard. now: RFC3339 in UTC."""
     leader = find_leader(params, connect).client
     members = Members(params, connect, leader.members(), data_nodes, resolve)
@@ -53,7 +53,7 @@ def set_copy(params, connect, check_mode, now, data_nodes=DataNodes, resolve=res
         return {"changed": False, "shard": shard}
 
     leader.require_changeable()
-    warnings = []  # type: List[str]
+    warnings = []  # type: list[str]
     if owner:
         warnings = require_redundant(leader, nodes, owner["address"], [shard["id"]], params["accept"])
         if not check_mode:
@@ -76,7 +76,7 @@ def _has_lost(nodes, shard, owner):
 
 
 def _copy_and_check(leader, nodes, step):
-    # type: (Any, DataNodes, Step) -> None
+    # type: (t.Any, DataNodes, Step) -> None
     leader.copy_shard(step.shard["id"], step.source["address"], step.destination)
     with after_change():
         shards = nodes.with_sizes(leader.shards())
@@ -86,7 +86,7 @@ def _copy_and_check(leader, nodes, step):
 
 
 def reject_bad_copy(leader, nodes, shards, step):
-    # type: (Any, DataNodes, List[Shard], Step) -> Optional[str]
+    # type: (t.Any, DataNodes, list[Shard], Step) -> t.Optional[str]
     """Return what is wrong with the replica that a step has made, or None. Remove it if it differs from its source.
 
     step has the source as it was before the copy. shards were read after it.
@@ -119,7 +119,7 @@ def reject_bad_copy(leader, nodes, shards, step):
 
 
 def _file_difference(shard_id, source_before, source_after, new):
-    # type: (int, Owner, Owner, Owner) -> Optional[str]
+    # type: (int, Owner, Owner, Owner) -> t.Optional[str]
     """Return how the files of a new replica differ from those of its source, or None."""
     subject = "The new replica of shard {0} on {1}".format(shard_id, new["address"])
     if new["error"]:
@@ -133,7 +133,7 @@ def _file_difference(shard_id, source_before, source_after, new):
 
 
 def _find_shard(shards, shard_id):
-    # type: (List[Shard], int) -> Shard
+    # type: (list[Shard], int) -> Shard
     """Return the shard with an id. Fail if there is none."""
     for shard in shards:
         if shard["id"] == shard_id:
@@ -143,7 +143,7 @@ def _find_shard(shards, shard_id):
 
 
 def owner_at(shard, address):
-    # type: (Shard, str) -> Optional[Owner]
+    # type: (Shard, str) -> t.Optional[Owner]
     """Return a shard's owner at an address, whatever its case, or None."""
     for owner in shard["owners"]:
         if owner["address"].lower() == address.lower():
@@ -152,7 +152,7 @@ def owner_at(shard, address):
 
 
 def _select_source(shard, address, now):
-    # type: (Shard, Optional[str], str) -> Owner
+    # type: (Shard, t.Optional[str], str) -> Owner
     """Return the owner at an address, or without one that of the largest replica. It must be readable and cold."""
     source = owner_at(shard, address) if address else _largest_readable(shard)
     if not source or source["error"]:
@@ -179,7 +179,7 @@ def _select_source(shard, address, now):
 
 
 def _largest_readable(shard):
-    # type: (Shard) -> Optional[Owner]
+    # type: (Shard) -> t.Optional[Owner]
     """Return the owner of the largest readable replica, the last one if several are equal, or None."""
     owners = [owner for owner in shard["owners"] if not owner["error"]]
     if not owners:

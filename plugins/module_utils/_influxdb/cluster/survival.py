@@ -20,27 +20,27 @@ __metaclass__ = type
 
 import collections
 
-from ..._typing import Any, Dict, List, Set  # noqa: F401
+from ... import _annotations as t
 from ..api.metadata import INTERNAL
 
-MetaStatus = Dict[str, Any]
-Owner = Dict[str, Any]
-Shard = Dict[str, Any]
+MetaStatus = t.Dict[str, t.Any]
+Owner = t.Dict[str, t.Any]
+Shard = t.Dict[str, t.Any]
 
 Replica = collections.namedtuple("Replica", ["shard_id", "address"])
 """Names the replica of one shard on one data node."""
 
 
 def has_majority(meta_nodes, leader, without, leaves):
-    # type: (List[MetaStatus], str, str, bool) -> bool
+    # type: (list[MetaStatus], str, str, bool) -> bool
     """Return whether more than half of the voters follow the leader, not counting the meta node without.
 
     meta_nodes: the status of each meta node that was queried. The voters are the peers in the leader's own status.
     leader, without: Raft addresses.
     leaves: without is removed from the cluster. Otherwise it is only stopped, and is still one of the voters.
     """
-    followers = set()  # type: Set[str]
-    voters = set()  # type: Set[str]
+    followers = set()  # type: set[str]
+    voters = set()  # type: set[str]
     for node in meta_nodes:
         if node["reached"] and node["leader"] == leader:
             followers.add(node["raft_address"])
@@ -55,14 +55,14 @@ def has_majority(meta_nodes, leader, without, leaves):
 
 
 def readable(shard):
-    # type: (Shard) -> List[Owner]
+    # type: (Shard) -> list[Owner]
     """Return the owners that can read a shard, largest replica first. A shard that was never written has none."""
     owners = [owner for owner in shard["owners"] if not owner.get("error")]
     return sorted(owners, key=lambda owner: owner.get("size") or 0, reverse=True)
 
 
 def owners_that_lost(shard):
-    # type: (Shard) -> List[str]
+    # type: (Shard) -> list[str]
     """Return the addresses of the owners that cannot read a shard that others can.
 
     Such an owner returns incomplete results without an error.
@@ -73,7 +73,7 @@ def owners_that_lost(shard):
 
 
 def lost_replicas(shards):
-    # type: (List[Shard]) -> Set[Replica]
+    # type: (list[Shard]) -> set[Replica]
     """Return the lost replicas, except those of the cluster's own statistics (_internal)."""
     lost = set()
     for shard in shards:
@@ -84,9 +84,9 @@ def lost_replicas(shards):
 
 
 def unreadable_replicas(shards):
-    # type: (List[Shard]) -> Set[Replica]
+    # type: (list[Shard]) -> set[Replica]
     """Return the replicas that their owners cannot read, also those of a shard that was never written."""
-    unreadable = set()  # type: Set[Replica]
+    unreadable = set()  # type: set[Replica]
     for shard in shards:
         for owner in shard["owners"]:
             if owner.get("error"):
@@ -95,13 +95,13 @@ def unreadable_replicas(shards):
 
 
 def serving_owners(shard):
-    # type: (Shard) -> List[str]
+    # type: (Shard) -> list[str]
     """Return the addresses of the owners that have not lost a shard. That is all of them if none can read it."""
     lost = owners_that_lost(shard)
     return [owner["address"] for owner in shard["owners"] if owner["address"] not in lost]
 
 
 def held_only_by(shards, address):
-    # type: (List[Shard], str) -> List[Shard]
+    # type: (list[Shard], str) -> list[Shard]
     """Return the shards that are unavailable without a data node, except the cluster's own statistics (_internal)."""
     return [shard for shard in shards if serving_owners(shard) == [address] and shard["database"] != INTERNAL]

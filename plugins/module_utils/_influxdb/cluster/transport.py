@@ -17,15 +17,15 @@ import contextlib
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._http import connection, session
 from ..._http.client import HttpClient, StdlibSession
-from ..._typing import Any, Dict, Iterator  # noqa: F401
 from ..api import client, query
 
 
 def open_session(params, server):
-    # type: (Dict[str, Any], str) -> Any
+    # type: (dict[str, t.Any], str) -> t.Any
     """Return a session of requests, or its substitute. server describes the server in error messages."""
     if session.IMPORT_ERROR:
         return StdlibSession(params, server)
@@ -33,7 +33,7 @@ def open_session(params, server):
 
 
 def query_client(params):
-    # type: (Dict[str, Any]) -> client.Client
+    # type: (dict[str, t.Any]) -> client.Client
     """Return a client that reads from a data node."""
     try:
         return client.connect(params)
@@ -47,18 +47,18 @@ class _StdlibClient(client.Client):
     """Only pings and reads. Each request has its own connection, because several responses are read at a time."""
 
     def __init__(self, params):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         super(_StdlibClient, self).__init__(None, connection.base_url(params), None, patience=params["timeout"])
         self._params = params
 
     def ping(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         with contextlib.closing(HttpClient(self._params, query.SERVER)) as http:
             response = http.send("GET", "/ping").headers
         return self._version_in(response.msg)
 
     def _response(self, params):
-        # type: (Dict[str, str]) -> Iterator[bytes]
+        # type: (dict[str, str]) -> t.Iterator[bytes]
         path = "/query?" + to_native(query.encode_form(params))
         with contextlib.closing(HttpClient(self._params, query.SERVER)) as http, http.stream("GET", path) as response:
             if response.status != 200:

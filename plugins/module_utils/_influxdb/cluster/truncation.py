@@ -16,8 +16,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list
-from ..._typing import Any, Callable, Dict, List, Set  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.selection import within_limits
 from ..api.timestamps import BILLION, format_time, parse_time
@@ -27,14 +27,14 @@ from .leader import find_leader
 from .local_reader import whole_shard
 from .routing import groups_of
 
-Params = Dict[str, Any]
-Shard = Dict[str, Any]
+Params = t.Dict[str, t.Any]
+Shard = t.Dict[str, t.Any]
 
 ACCEPT_FUTURE = "future-points"
 
 
 def truncate(params, connect, check_mode, now, data_nodes=DataNodes):
-    # type: (Params, Callable[[Params], Any], bool, str, Any) -> Dict[str, Any]
+    # type: (Params, t.Callable[[Params], t.Any], bool, str, t.Any) -> dict[str, t.Any]
     """Return the result of influxdb_cluster_truncate. now: RFC3339 in UTC."""
     leader = find_leader(params, connect).client
     cut = parse_time(now) + params["delay"] * BILLION
@@ -54,7 +54,7 @@ def truncate(params, connect, check_mode, now, data_nodes=DataNodes):
 
 
 def _require_truncated(leader, shard_ids):
-    # type: (Any, List[int]) -> None
+    # type: (t.Any, list[int]) -> None
     still_open = [shard["id"] for shard in leader.shards() if shard["id"] in shard_ids and not shard["truncated"]]
     if still_open:
         message = "Shards {0} were not truncated".format(name_list(still_open))
@@ -62,7 +62,7 @@ def _require_truncated(leader, shard_ids):
 
 
 def _refuse_future_points(nodes, shards, cut):
-    # type: (DataNodes, List[Shard], int) -> None
+    # type: (DataNodes, list[Shard], int) -> None
     """Fail if a user's shard has a point at or after cut, which is in nanoseconds."""
     user_shards = [shard for shard in shards if shard["database"] != INTERNAL]
     measurements = sorted(_measurements_with_points_from(nodes, user_shards, cut))
@@ -80,7 +80,7 @@ def _refuse_future_points(nodes, shards, cut):
 
 
 def _measurements_with_points_from(nodes, shards, cut):
-    # type: (DataNodes, List[Shard], int) -> Set[str]
+    # type: (DataNodes, list[Shard], int) -> set[str]
     """Return the full names of the measurements that have a point at or after cut in any replica."""
     measurements = set()
     owners = {owner["address"] for shard in shards for owner in shard["owners"]}

@@ -23,11 +23,11 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
 from ..._host.paths import os_path
 from ..._http import connection
 from ..._http.client import HttpClient
-from ..._typing import Any, Dict, Tuple  # noqa: F401
 from ..._version_rules.influxdb_clustered import CLUSTER_VERSION_PATTERN
 from ..formats import meta_file as metastore
 from ..formats import protobuf
@@ -50,14 +50,14 @@ class UserApi(MetaNode):
     """A meta node client that needs only the standard library, so that the hashes never pass the controller."""
 
     def __init__(self, params):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         # MetaNode's own constructor would make a session of requests.
         self.url = connection.base_url(params)
         self._params = params
         self._clock = time.time
 
     def _exchange(self, method, path, form):
-        # type: (str, str, Any) -> Tuple[int, str]
+        # type: (str, str, t.Any) -> tuple[int, str]
         with contextlib.closing(HttpClient(self._params, SERVER)) as http:
             reply = http.send(method, path, form, self._token())
         return reply.code, reply.text
@@ -72,7 +72,7 @@ class UserApi(MetaNode):
         return code != 404
 
     def users(self):
-        # type: () -> Dict[str, bytes]
+        # type: () -> dict[str, bytes]
         """Return the password hash of each user."""
         with self._parsing("/user"):
             listed = json.loads(self._send("GET", "/user", None)).get("users") or ()
@@ -89,7 +89,7 @@ class UserApi(MetaNode):
 
 
 def copy_users(params, check_mode, connect=UserApi):
-    # type: (Dict[str, Any], bool, Any) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool, t.Any) -> dict[str, t.Any]
     """Return the result of influxdb_cluster_users."""
     content = metastore.content_of(os.path.join(os_path(params["meta_dir"]), "meta.db"))
     stored = {user["name"]: user for user in metastore.parse_metastore(content)["users"]}

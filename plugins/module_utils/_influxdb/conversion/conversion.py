@@ -30,6 +30,7 @@ import io
 import os
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list, problem_of
 from ..._host import files, links, procfs
 from ..._host.change_record import old_copy_was_written
@@ -39,7 +40,6 @@ from ..._host.store import read_json, write_json
 from ..._swap.data import DataChange
 from ..._swap.places import free_suffix, require_mounted
 from ..._text import plural
-from ..._typing import Any, Callable, Dict, Optional  # noqa: F401
 from ..formats import meta_file
 from ..snapshot import parts, placement, snapshot
 from ..snapshot.mirror import RESERVE, Mirror
@@ -68,7 +68,7 @@ UNDOING = (RETURNING, CARRIED, MOVED)
 
 
 def read_record(backup_dir):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return the record of a change's conversion, or {} if none has begun. Raises FleetError if it is lost."""
     path = os.path.join(backup_dir, RECORD)
     record = read_json(path)
@@ -88,7 +88,7 @@ def is_placeholder(path):
 
 
 def obstacle(old, new):
-    # type: (Dict[str, str], Dict[str, str]) -> str
+    # type: (dict[str, str], dict[str, str]) -> str
     """Return why the parts of 2.x cannot receive the data, or "" if they can."""
     bolt_path = new["bolt"]
     for old_dir in (old["data"], old["wal"]):
@@ -111,7 +111,7 @@ def obstacle(old, new):
 
 
 def disk_space(old, new):
-    # type: (Dict[str, str], Dict[str, str]) -> Dict[str, Any]
+    # type: (dict[str, str], dict[str, str]) -> dict[str, t.Any]
     """Return whether TSM files can be linked, the bytes needed for the copies and a reserve, and the free bytes."""
     can_link = Mounts().can_link(old["data"], new["data"])
     needed = RESERVE
@@ -124,7 +124,7 @@ def disk_space(old, new):
 
 
 def refuse_return(old, new, record, discards):
-    # type: (Dict[str, str], Dict[str, str], Dict[str, Any], bool) -> None
+    # type: (dict[str, str], dict[str, str], dict[str, t.Any], bool) -> None
     """Raise FleetError unless the files of 2.x can be moved aside, and 1.x has room for those that it gets."""
     needs = []
     for place in parts.places(new).values():
@@ -148,7 +148,7 @@ def refuse_return(old, new, record, discards):
 
 
 def _policy_names(record):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     return {
         os.path.join(database, policy): os.path.join(bucket_id, store.POLICY)
         for bucket_id, (database, policy) in record["buckets"].items()
@@ -165,7 +165,7 @@ class Conversion(DataChange):
     renames_package = True
 
     def __init__(self, new, params, backup_dir, discards=False):
-        # type: (Dict[str, str], Dict[str, Any], str, bool) -> None
+        # type: (dict[str, str], dict[str, t.Any], str, bool) -> None
         self.old = snapshot.directories(params)
         self.new = new
         self._params = params
@@ -173,21 +173,21 @@ class Conversion(DataChange):
         self._discards = discards
         self._engine_dir = os.path.dirname(new["data"])
         self._work_dir = os.path.join(self._engine_dir, "dbfleet-converting")
-        self._mirrors = {}  # type: Dict[str, Mirror]
+        self._mirrors = {}  # type: dict[str, Mirror]
         # The last input and output of influxd upgrade
-        self._skeleton = None  # type: Optional[bytes]
-        self._upgraded = None  # type: Optional[store.Store]
+        self._skeleton = None  # type: t.Optional[bytes]
+        self._upgraded = None  # type: t.Optional[store.Store]
 
     # State
 
     @property
     def record(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """The content of conversion.json, which is read again each time."""
         return read_record(self._backup_dir)
 
     def _save(self, phase, **facts):
-        # type: (str, Any) -> None
+        # type: (str, t.Any) -> None
         """Record a phase and these facts durably. Other facts stay."""
         record = dict(self.record, format=FORMAT, phase=phase)
         record["old"] = {part: path_text(path) for part, path in self.old.items()}
@@ -204,12 +204,12 @@ class Conversion(DataChange):
         return phase in UNDOING
 
     def names(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the directory BUCKET/autogen of 2.x for each directory DATABASE/POLICY of 1.x."""
         return _policy_names(self.record)
 
     def aside(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the directory to which a rollback moves each part of 2.x."""
         return {part: path + self.record["suffix"] for part, path in self.new.items()}
 
@@ -339,7 +339,7 @@ class Conversion(DataChange):
             self._mirrors[part].sync(live)
 
     def perform(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         """Convert the data of the stopped 1.x, after finishing an interrupted rollback. False if 2.x has it already."""
         if self.record.get("phase") in UNDOING:
             self.undo(note)
@@ -370,7 +370,7 @@ class Conversion(DataChange):
         return True
 
     def _place_shards(self, meta_db, owner):
-        # type: (bytes, Dict[str, Any]) -> None
+        # type: (bytes, dict[str, t.Any]) -> None
         """Move each shard that a meta.db lists as not deleted from the work directory to its bucket's directory."""
         new_policies = self.names()
         for database, policy, shard_id in meta_file.shards_of(meta_file.parse_metastore(meta_db)):
@@ -399,7 +399,7 @@ class Conversion(DataChange):
         self._finish_rollback()
 
     def undo(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         """Return the server to 1.x, continuing from the recorded phase. False if 2.x has never had the data."""
         if not self.has_data():
             self.discard_preparations()
@@ -426,7 +426,7 @@ class Conversion(DataChange):
         return True
 
     def _note_losses(self, note):
-        # type: (Callable[[str], None]) -> None
+        # type: (t.Callable[[str], None]) -> None
         """Report the metadata changes that the rollback undoes. An automatic rollback has no plan that names them."""
         try:
             undone = losses.of_rollback(self.record, self.new, self._backup_dir, self._discards)
@@ -439,7 +439,7 @@ class Conversion(DataChange):
             note("valid again as before the upgrade: " + name_list(undone["regain_access"], 5))
 
     def _carry_back(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         """Give 1.x the shards of 2.x. Return whether any shard has changed, also in an interrupted attempt."""
         metadata = store.Store(self.new["bolt"], only=[store.METASTORE])
         changed_count = self._carry_back_shards(metadata)

@@ -12,6 +12,7 @@ import os
 import re
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, error_in, problem_of
 from ..._evidence import sentences_of, subjects_of
 from ..._host import procfs, restart, unit_environment
@@ -25,7 +26,6 @@ from ..._runtime.current import runtime
 from ..._service import baseline
 from ..._service.observer import digest
 from ..._swap.backup import Backup
-from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..._version_rules.influxdb import V2, V2_PREFIX
 from ..api.node_client import Api
 from ..formats import meta_file
@@ -55,7 +55,7 @@ GRANT_ACCESS = ("Token", "V1 authorization", "User", "The password", "Membership
 
 
 def changes(state_dir, backups):
-    # type: (str, List[str]) -> List[Dict[str, Any]]
+    # type: (str, list[str]) -> list[dict[str, t.Any]]
     """Return the id and servers.json of each change to 2.x, oldest first."""
     paths = {name: os.path.join(state_dir, "backup", name, SERVERS) for name in backups}
     by_time = sorted((os.path.getmtime(path), name) for name, path in paths.items() if os.path.exists(path))
@@ -63,7 +63,7 @@ def changes(state_dir, backups):
 
 
 def _read_servers(path):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     servers = read_json(path)
     if "old" not in servers or "new" not in servers:
         remedy = (
@@ -74,7 +74,7 @@ def _read_servers(path):
 
 
 def describe_server(params, service):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
     """Return the settings of the service's next start, its shards, and what its API says. A part that fails has msg."""
     try:
         environment = settings.next_environment(service)
@@ -130,7 +130,7 @@ def describe_server(params, service):
 
 
 def _survey_shards(summary, service):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
     directories = {"meta_dir": summary["bolt_path"], "data_dir": summary["data_dir"], "wal_dir": summary["wal_dir"]}
     try:
         return survey(dict(directories, user=service["user"], group=None, process=service["pid"]))
@@ -139,7 +139,7 @@ def _survey_shards(summary, service):
 
 
 def _was_edited_since_start(config_path, pid):
-    # type: (str, Optional[int]) -> bool
+    # type: (str, t.Optional[int]) -> bool
     """Return whether the configuration is newer than the process. False if its binary has been replaced since."""
     if not pid:
         return False
@@ -150,10 +150,10 @@ def _was_edited_since_start(config_path, pid):
 
 
 def _in_metadata(bolt_path, engine_path, state_dir):
-    # type: (str, str, str) -> Dict[str, Any]
+    # type: (str, str, str) -> dict[str, t.Any]
     """Return what the bolt file shows about a running server. A part that cannot be read has an error instead."""
     backups = os.path.join(os_path(state_dir), "backup")
-    result = {}  # type: Dict[str, Any]
+    result = {}  # type: dict[str, t.Any]
     try:
         result["start_obstacles"] = startup.obstacles(bolt_path, engine_path)
         outages = Ledger(os_path(state_dir)).recorded_outages()
@@ -174,7 +174,7 @@ def _in_metadata(bolt_path, engine_path, state_dir):
 
 
 def _latest_baseline(backups):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return the service as it was observed before the last change, or {}."""
     paths = matches(backups, os.path.join("*", baseline.NAME))
     observations = [read_json(path).get("observation", {}) for path in paths]
@@ -184,7 +184,7 @@ def _latest_baseline(backups):
 
 
 def _connection(params, summary):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
     """Return the parameters of Api2 for a server with this summary of its settings."""
     http = summary["http"]
     url = "{0}://{1}".format("https" if http["https"] else "http", http["address"])
@@ -193,7 +193,7 @@ def _connection(params, summary):
 
 
 def _query(params, summary):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
     """Return the server's version. If its API cannot be used, return msg and reason, and the version as running."""
     options = _connection(params, summary)
     version = Probe(options["url"] + "/ping", certificate=options["certificate"]).request(params["timeout"]).version
@@ -207,7 +207,7 @@ def _query(params, summary):
 
 
 def custom_start_files(service, package):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> list[str]
     """Return the files that would start the other major version with this one's command.
 
     Those are a unit or init script that is not as the package brought it, and drop-ins that set how the server starts.
@@ -226,7 +226,7 @@ def custom_start_files(service, package):
 
 
 def before_conversion(params):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Describe the service and the metadata of 1.x, and the place of 2.x."""
     observer = InfluxdbObserver(params["source"], {})
     observed = observer.observe()
@@ -256,19 +256,19 @@ def before_conversion(params):
 
 
 def _databases_without_policy(stored):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     return [database["name"] for database in stored["databases"] if not database["retention_policies"]]
 
 
 def _go_variables(service):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     """Return the variables for the Go runtime in the service's environment files."""
     variables = unit_environment.of_files(service["environment_files"], run_command)
     return {name: value for name, value in variables.items() if re.match("GO[A-Z]+$", name)}
 
 
 def _overrides(service):
-    # type: (Dict[str, Any]) -> Dict[str, Dict[str, str]]
+    # type: (dict[str, t.Any]) -> dict[str, dict[str, str]]
     """Return the source and the value's digest of each variable that outlasts the unit of 1.x and configures 2.x."""
     kept = unit_environment.with_another_unit(service["name"], run_command, [settings.CONFIG_PATH])
     overrides = {}
@@ -279,7 +279,7 @@ def _overrides(service):
 
 
 def _unwritable(new, account):
-    # type: (Dict[str, str], Any) -> str
+    # type: (dict[str, str], t.Any) -> str
     """Return a message if the service cannot write to an existing directory of 2.x, or else ""."""
     # The conversion gives the service only the directories that it creates.
     directories = (os.path.dirname(new["bolt"]), os.path.dirname(new["data"]))
@@ -290,7 +290,7 @@ def _unwritable(new, account):
 
 
 def rollback_losses(params):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the objects that a rollback loses or reverts, and those among them that regain access."""
     dirs = snapshot.directories(params)
     backup_dir = os_path(params["backup_dir"])
@@ -308,9 +308,9 @@ def rollback_losses(params):
 
 
 def _losses_of_return(record, dirs, backup_dir, discards):
-    # type: (Dict[str, Any], Dict[str, str], str, bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, str], str, bool) -> dict[str, t.Any]
     """Return the losses of a rollback to 1.x, and the files of 2.x that were edited."""
-    result = {"lost": [], "regain_access": []}  # type: Dict[str, Any]
+    result = {"lost": [], "regain_access": []}  # type: dict[str, t.Any]
     has_served = record["phase"] == conversion.CONVERTED and not conversion.is_placeholder(dirs["bolt"])
     if has_served:
         result = losses.of_rollback(record, dirs, backup_dir, discards)
@@ -321,7 +321,7 @@ def _losses_of_return(record, dirs, backup_dir, discards):
 
 
 def _losses_of_restore(saved, dirs, token):
-    # type: (snapshot.Snapshot, Dict[str, str], str) -> Dict[str, Any]
+    # type: (snapshot.Snapshot, dict[str, str], str) -> dict[str, t.Any]
     """Return the losses of a return to a snapshot of 2.x."""
     then = Catalog(saved.dirs).items
     now = Catalog(dirs).items

@@ -15,10 +15,10 @@ __metaclass__ = type
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import list_dir, os_path, path_text
 from ..._host.procfs import read_text
-from ..._typing import Any, Dict, List, Optional  # noqa: F401
 from ..._version_rules.influxdb import V1_PREFIX, V2_PREFIX
 from ..formats import shard
 from ..server.config_file import tables
@@ -31,7 +31,7 @@ MIGRATION_COPY = re.compile(r"^(.*)\.pre-v?(\d.*)-upgrade\.backup$")
 
 
 def last_writer(server, bolt_path, root=""):
-    # type: (Dict[str, Any], str, str) -> Optional[List[str]]
+    # type: (dict[str, t.Any], str, str) -> t.Optional[list[str]]
     """Return [version, place of its data], or None if no other version has the data.
 
     server: what the API has reported. It has "version", or after a failure "running" and "reason".
@@ -55,7 +55,7 @@ def last_writer(server, bolt_path, root=""):
 
 
 def _data_of_1x(root):
-    # type: (str) -> Optional[List[str]]
+    # type: (str) -> t.Optional[list[str]]
     """Return ["1.x", its data directory] if 1.x has a meta.db and shards, and no conversion has left its guard."""
     sections = dict(tables(_v1_config(root)))
     meta_dir = _configured_dir(sections, "meta", root)
@@ -80,13 +80,13 @@ def _v1_config(root):
 
 
 def _configured_dir(sections, section, root):
-    # type: (Dict[str, Dict[str, str]], str, str) -> str
+    # type: (dict[str, dict[str, str]], str, str) -> str
     default = root + "/var/lib/influxdb/" + section
     return sections.get(section, {}).get("dir", default)
 
 
 def _migrated_by(bolt_path, current):
-    # type: (str, store.Store) -> Optional[List[str]]
+    # type: (str, store.Store) -> t.Optional[list[str]]
     """Return [version, directory of the bolt file] for the latest version whose migration is still in effect."""
     directory, bolt_name = os.path.split(bolt_path)
     versions_by_copy = {}

@@ -22,9 +22,9 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
 from ..._host.paths import os_path, path_text
-from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..formats import meta_file
 from ..snapshot import snapshot
 from ..v2 import metastore, store
@@ -43,7 +43,7 @@ Loss = collections.namedtuple("Loss", ["name", "regains_access"])
 
 
 def first_store(backup_dir, only):
-    # type: (str, Tuple[bytes, ...]) -> Optional[store.Store]
+    # type: (str, tuple[bytes, ...]) -> t.Optional[store.Store]
     """Return these buckets of the bolt file that the conversion wrote, or None if no copy of it exists."""
     # Release 0.2.0 saved it only in the capture of the first start.
     captured = catalog.copies_in(snapshot.Snapshot(backup_dir, 1).activity)["bolt"]
@@ -54,7 +54,7 @@ def first_store(backup_dir, only):
 
 
 def of_rollback(record, dirs, backup_dir, discards):
-    # type: (Dict[str, Any], Dict[str, str], str, bool) -> Dict[str, List[str]]
+    # type: (dict[str, t.Any], dict[str, str], str, bool) -> dict[str, list[str]]
     """Return the names of what is "lost", and in "regain_access" those among them that let someone in again.
 
     record: that of the conversion. dirs: the parts of 2.x. discards: the rollback carries nothing back.
@@ -84,7 +84,7 @@ def of_rollback(record, dirs, backup_dir, discards):
 
 
 def subscriptions_of_1x(record, backup_dir):
-    # type: (Dict[str, Any], str) -> List[str]
+    # type: (dict[str, t.Any], str) -> list[str]
     """Return the names of the subscriptions that return with 1.x. Their destinations can hold passwords."""
     names = []
     for database in meta_file.parse_metastore(_meta_db_of_1x(record, backup_dir))["databases"]:
@@ -95,7 +95,7 @@ def subscriptions_of_1x(record, backup_dir):
 
 
 def _meta_db_of_1x(record, backup_dir):
-    # type: (Dict[str, Any], str) -> bytes
+    # type: (dict[str, t.Any], str) -> bytes
     """Return the content of the meta.db on which 1.x would start. Raises FleetError if it is damaged."""
     path = os.path.join(os_path(record["old"]["meta"]), "meta.db")
     try:
@@ -108,7 +108,7 @@ def _meta_db_of_1x(record, backup_dir):
 
 
 def _created(current, sqlite_path, first_names):
-    # type: (store.Store, str, Set[str]) -> List[str]
+    # type: (store.Store, str, set[str]) -> list[str]
     """Return the objects that 2.x did not begin with, including renamed ones, and the primary bucket if it has data."""
     names = set(store.table_items(store.tables(sqlite_path)))
     names.update(name for name, _digest in current.opaque_items())
@@ -125,7 +125,7 @@ def _created(current, sqlite_path, first_names):
 
 
 def _reverted(current, after_rollback, buckets):
-    # type: (store.Store, Dict[str, Any], Dict[str, List[str]]) -> Iterator[Loss]
+    # type: (store.Store, dict[str, t.Any], dict[str, list[str]]) -> t.Iterator[Loss]
     """Yield what 1.x will define differently than 2.x does now. after_rollback: the definitions of 1.x by name."""
     now = dict(metastore.portable_v2(current))
     # Only privileges on converted buckets count, however these are mapped now.
@@ -156,7 +156,7 @@ def _has_expired(shard, retention):
 
 
 def _admits_more(after_rollback, now):
-    # type: (metastore.Login, Optional[metastore.Login]) -> bool
+    # type: (metastore.Login, t.Optional[metastore.Login]) -> bool
     """Return whether a login of 1.x accepts a password or allows an access that 2.x refuses now."""
     if now is None or now.password_hash != after_rollback.password_hash:
         return True
@@ -166,7 +166,7 @@ def _admits_more(after_rollback, now):
 
 
 def _edited(first, current):
-    # type: (store.Store, store.Store) -> Iterator[str]
+    # type: (store.Store, store.Store) -> t.Iterator[str]
     """Yield the organizations and buckets that were edited, apart from their retention and their name."""
     for bucket in EDITABLE:
         for key, then in first.each(bucket):
@@ -178,7 +178,7 @@ def _edited(first, current):
 
 
 def _account_changes(first, current, v1_users):
-    # type: (store.Store, store.Store, Set[str]) -> Iterator[Loss]
+    # type: (store.Store, store.Store, set[str]) -> t.Iterator[Loss]
     """Yield the changes to the primary user. Undoing one widens access if 1.x has a user of that name."""
     for user_id, then in first.each(store.USERS):
         name = then["name"]
@@ -206,7 +206,7 @@ def _value_differs(first, current, bucket, key):
 
 
 def stale_passwords(bolt_path, backup_dir):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return the users whose password was replaced since a conversion, while their v1 authorization has the old one."""
     compared = (store.USERS, store.PASSWORDS, store.V1_PASSWORDS)
     first = first_store(backup_dir, compared)

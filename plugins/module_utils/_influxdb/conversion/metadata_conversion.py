@@ -21,8 +21,8 @@ import collections
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
-from ..._typing import Any, Dict, List, Tuple  # noqa: F401
 from ..formats import meta_file
 from ..formats.protobuf import encode, fields, values_of, without_fields
 from ..v2 import store
@@ -71,7 +71,7 @@ PolicyName = collections.namedtuple("PolicyName", ["database", "policy"])
 
 
 def buckets_by_name(metastore):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     """Return the name of the bucket for each DATABASE/POLICY, and for each DATABASE that has a default policy."""
     by_policy = {"/".join(true_name): "/".join(alias) for true_name, alias in _aliases(metastore).items()}
     buckets = dict(by_policy)
@@ -83,7 +83,7 @@ def buckets_by_name(metastore):
 
 
 def _aliases(metastore):
-    # type: (Dict[str, Any]) -> Dict[PolicyName, PolicyName]
+    # type: (dict[str, t.Any]) -> dict[PolicyName, PolicyName]
     """Return the names that each policy has in the skeleton. Its bucket is named DATABASE/POLICY after them."""
     databases = converted_databases(metastore)
     # A bucket's name must not begin with an underscore.
@@ -98,7 +98,7 @@ def _aliases(metastore):
 
 
 def _valid_names(names, underscore_prefix):
-    # type: (List[str], str) -> Dict[str, str]
+    # type: (list[str], str) -> dict[str, str]
     """Return for each name a distinct one that can be part of a bucket's name. A valid name stays as it is.
 
     Double quotes become single quotes, and underscore_prefix is put before a leading underscore.
@@ -143,12 +143,12 @@ def skeleton(meta_db):
         CHANGE_INDEX: [FIXED_CHANGE_INDEX],
         MAX_GROUP_ID: [0],
         MAX_SHARD_ID: [0],
-    }  # type: Dict[int, List[Any]]
+    }  # type: dict[int, list[t.Any]]
     return _with_fields(meta_db, replacements)
 
 
 def _skeleton_database(database, database_alias, aliases, policies):
-    # type: (Dict[str, Any], bytes, Dict[PolicyName, PolicyName], Dict[PolicyName, bytes]) -> bytes
+    # type: (dict[str, t.Any], bytes, dict[PolicyName, PolicyName], dict[PolicyName, bytes]) -> bytes
     """Encode a database under its aliases, without continuous queries, shard groups, subscriptions and write limits."""
     policy_aliases = {}
     bare_policies = []
@@ -161,14 +161,14 @@ def _skeleton_database(database, database_alias, aliases, policies):
             SUBSCRIPTIONS: [],
             FUTURE_WRITE_LIMIT: [],
             PAST_WRITE_LIMIT: [],
-        }  # type: Dict[int, List[bytes]]
+        }  # type: dict[int, list[bytes]]
         bare_policies.append(_with_fields(policies[true_name], replacements))
     default_policy = policy_aliases.get(database["default_policy"], b"")
     return _message({NAME: [database_alias], DEFAULT_POLICY: [default_policy], POLICIES: bare_policies})
 
 
 def _skeleton_user(name, password_hash, privileges, database_aliases):
-    # type: (str, str, Dict[str, str], Dict[str, bytes]) -> bytes
+    # type: (str, str, dict[str, str], dict[str, bytes]) -> bytes
     """Encode a user with these privileges, who is no administrator."""
     encoded_grants = []
     for database, privilege in sorted(privileges.items()):
@@ -183,7 +183,7 @@ def _skeleton_user(name, password_hash, privileges, database_aliases):
 
 
 def complete(converted, meta_db):
-    # type: (store.Store, bytes) -> Dict[str, List[str]]
+    # type: (store.Store, bytes) -> dict[str, list[str]]
     """Give the result of influxd upgrade the true names and the shard groups of a meta.db, in memory.
 
     Return [database, policy] by the id of each bucket. Raises FleetError if the result lacks anything of 1.x.
@@ -206,7 +206,7 @@ def complete(converted, meta_db):
 
 
 def _rename_mapping(converted, mapping_id, mapping, true_name):
-    # type: (store.Store, str, Dict[str, Any], PolicyName) -> None
+    # type: (store.Store, str, dict[str, t.Any], PolicyName) -> None
     """Rename a DBRP mapping, also in the two indexes whose keys hold its database."""
     renamed = dict(mapping, database=true_name.database, retention_policy=true_name.policy)
     converted.put(store.MAPPINGS, mapping_id, renamed)
@@ -223,7 +223,7 @@ def _rename_mapping(converted, mapping_id, mapping, true_name):
 
 
 def _with_shard_groups(v2_meta_db, v1_meta_db, buckets):
-    # type: (bytes, bytes, Dict[str, List[str]]) -> bytes
+    # type: (bytes, bytes, dict[str, list[str]]) -> bytes
     """Return the meta.db of 2.x with the durations and shard groups of 1.x, except deleted groups."""
     v1_policies = _encoded_policies(v1_meta_db)
     databases = []
@@ -249,7 +249,7 @@ def _with_shard_groups(v2_meta_db, v1_meta_db, buckets):
 
 
 def carried_back(v1_meta_db, v2_meta_db, buckets):
-    # type: (bytes, bytes, Dict[str, List[str]]) -> bytes
+    # type: (bytes, bytes, dict[str, list[str]]) -> bytes
     """Return the meta.db of 1.x with the durations and shard groups that its buckets have in 2.x.
 
     buckets: the result of complete(). A policy whose bucket was deleted stays as it is. The change index grows by one.
@@ -278,7 +278,7 @@ def carried_back(v1_meta_db, v2_meta_db, buckets):
 
 
 def _merged_groups(v1_policy, v2_policy):
-    # type: (bytes, bytes) -> List[bytes]
+    # type: (bytes, bytes) -> list[bytes]
     """Return the shard groups of 1.x and the live ones of 2.x, ordered by time. For the same id, that of 2.x counts."""
     # A group that 2.x has deleted stays as it is in 1.x, which expires groups itself.
     groups = values_of(v1_policy, GROUPS) + _live_groups(v2_policy)
@@ -287,7 +287,7 @@ def _merged_groups(v1_policy, v2_policy):
 
 
 def _end_and_start(group):
-    # type: (bytes) -> Tuple[int, int]
+    # type: (bytes) -> tuple[int, int]
     _wire_type, decode = meta_file.GROUP
     decoded = decode(group)
     return decoded["end_ns"], decoded["start_ns"]
@@ -297,7 +297,7 @@ def _end_and_start(group):
 
 
 def _encoded_policies(meta_db):
-    # type: (bytes) -> Dict[PolicyName, bytes]
+    # type: (bytes) -> dict[PolicyName, bytes]
     policies = {}
     for database in values_of(meta_db, DATABASES):
         for policy in values_of(database, POLICIES):
@@ -306,13 +306,13 @@ def _encoded_policies(meta_db):
 
 
 def _live_groups(policy):
-    # type: (bytes) -> List[bytes]
+    # type: (bytes) -> list[bytes]
     """Return the shard groups that are not deleted. Their time of deletion is 0."""
     return [group for group in values_of(policy, GROUPS) if not values_of(group, DELETED_AT)[0]]
 
 
 def _with_retention_of(policy, source, groups):
-    # type: (bytes, bytes, List[bytes]) -> bytes
+    # type: (bytes, bytes, list[bytes]) -> bytes
     """Return a policy with the two durations of the policy source, and with these shard groups."""
     replacements = {
         DURATION: values_of(source, DURATION),
@@ -329,13 +329,13 @@ def _name(message):
 
 
 def _with_fields(message, replacements):
-    # type: (bytes, Dict[int, List[Any]]) -> bytes
+    # type: (bytes, dict[int, list[t.Any]]) -> bytes
     """Return a message with other values in some fields. An empty list removes the field."""
     return without_fields(message, replacements) + _message(replacements)
 
 
 def _message(values_by_number):
-    # type: (Dict[int, List[Any]]) -> bytes
+    # type: (dict[int, list[t.Any]]) -> bytes
     encoded = []
     for number in sorted(values_by_number):
         for value in values_by_number[number]:

@@ -10,10 +10,10 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.command import PATH
 from ..._runtime.host import Limits
 from ..._service import listeners, rule
-from ..._typing import Any, Dict, List  # noqa: F401
 from ..observe import pending
 from ..server import rehearsal
 from ..server import settings as v1_settings
@@ -25,7 +25,7 @@ CLOSES = {v1_settings.METRICS: "metrics-disabled", v1_settings.PROFILE: "pprof-d
 
 
 def differences(now, reported, configured, directory):
-    # type: (Dict[str, Any], Dict[str, Any], Dict[str, str], str) -> List[rule.Difference]
+    # type: (dict[str, t.Any], dict[str, t.Any], dict[str, str], str) -> list[rule.Difference]
     """Return how a start with some settings would differ. reported: those that the server reports."""
     found = pending.setting_differences(pending.running_v2(reported, directory), configured)
     changed = [difference.name for difference in found]
@@ -48,7 +48,7 @@ class TestServer(rehearsal.Sandbox):
     is_up = listens = rehearsal.V2_ADDRESS
 
     def problem(self, environment):
-        # type: (Dict[str, str]) -> str
+        # type: (dict[str, str]) -> str
         """Start the server in the environment of the service's next start. Return why that has failed, or ""."""
         isolating = {"http-bind-address": "127.0.0.1:0", "log-level": "info", "reporting-disabled": "true"}
         for name in ("bolt-path", "sqlite-path", "engine-path", "pid-file"):

@@ -15,13 +15,13 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
 from ..._evidence import not_checked
 from ..._host import staleness
 from ..._runtime.current import runtime
 from ..._service import listeners, rule
 from ..._service.observer import CONFIGURED, Observer, digest
-from ..._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from ..._version_rules.influxdb import STRICTER_HARDENING
 from ..api.metadata import version_tuple
 from ..clients.reader_v2 import V2Reader
@@ -44,17 +44,17 @@ class Influxdb2Observer(Observer):
     """The observer of a server that runs 2.x. Its baseline may be that of 1.x."""
 
     variables = settings.PREFIX
-    _read_at_start = ()  # type: Any
+    _read_at_start = ()  # type: t.Any
     """Set by pending_differences()."""
     _bolt_path = ""
     """Set by _settings(), which runs before _jobs()."""
 
     def parts(self):
-        # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
+        # type: () -> list[tuple[str, t.Callable[[], dict[str, t.Any]]]]
         return [("settings", self._settings), ("anonymous", self._anonymous), ("jobs", self._jobs)]
 
     def _jobs(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Observe the tasks. A conversion ends what 1.x has in their place."""
         if self._was_v1():
             return {kind: {} for kind in V1_KINDS}
@@ -66,7 +66,7 @@ class Influxdb2Observer(Observer):
         return tasks.before(with_dry_runs=self.params["state"] == "recorded")
 
     def _dry_run_errors(self, candidates):
-        # type: (List[forecast.Candidate]) -> Dict[str, str]
+        # type: (list[forecast.Candidate]) -> dict[str, str]
         server = forecast.EmptyServer(self.params["program"], self.processes[0]["user"], self.params["service"])
         with server:
             return server.errors(candidates, self.params["timeout"])
@@ -76,11 +76,11 @@ class Influxdb2Observer(Observer):
         return TaskServer(dict(self.params, bolt_path=self._bolt_path))
 
     def client_reader(self, observation):
-        # type: (Dict[str, Any]) -> Any
+        # type: (dict[str, t.Any]) -> t.Any
         return V2Reader(self.processes[0], self.probe, self.params["timeout"])
 
     def answer_source(self, observation):
-        # type: (Dict[str, Any]) -> Any
+        # type: (dict[str, t.Any]) -> t.Any
         return flux_reads.of_server(self.params, observation.get("settings", {}), is_converted=self._was_v1())
 
     def same(self, one, other):
@@ -88,7 +88,7 @@ class Influxdb2Observer(Observer):
         return v1_settings.same(one, other)
 
     def _settings(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Observe the settings of the running server, and their defaults."""
         program = self.params["program"]
         # Without a process, the next call fails, as /proc has no such entry.
@@ -99,7 +99,7 @@ class Influxdb2Observer(Observer):
         return observed
 
     def _anonymous(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Observe what requests without credentials may do. Profiling that is off is forbidden."""
         access = {}
         for name, method, path in REQUESTS:
@@ -111,7 +111,7 @@ class Influxdb2Observer(Observer):
         return {"anonymous": access}
 
     def predict(self, now):
-        # type: (Dict[str, Any]) -> Dict[str, Any]
+        # type: (dict[str, t.Any]) -> dict[str, t.Any]
         """Return the settings that the target version will have, and the tasks with those that it will break."""
         # The package's scripts cannot change the configuration, because the swap undoes that.
         process = self.processes[0]
@@ -132,11 +132,11 @@ class Influxdb2Observer(Observer):
         return predicted
 
     def _next_environment(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         return settings.next_environment(dict(self.service, pid=self.processes[0]["pid"]))
 
     def pending_differences(self, now):
-        # type: (Dict[str, Any]) -> List[rule.Difference]
+        # type: (dict[str, t.Any]) -> list[rule.Difference]
         from . import next_start  # other runs do not compile it
 
         program = self.params["program"]
@@ -152,7 +152,7 @@ class Influxdb2Observer(Observer):
         return next_start.differences(now, reported, configured, environment["PWD"])
 
     def files_read_at_start(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return self.config_files() + list(self._read_at_start)
 
     def test_start(self):
@@ -166,7 +166,7 @@ class Influxdb2Observer(Observer):
             return server.problem(self._next_environment())
 
     def _predict_task_errors(self, program, target_settings):
-        # type: (str, Dict[str, str]) -> Dict[str, str]
+        # type: (str, dict[str, str]) -> dict[str, str]
         """Return by name why the target version breaks a task. program: its binary."""
         server = self._task_server()
         user = self.processes[0]["user"]
@@ -192,7 +192,7 @@ class Influxdb2Observer(Observer):
         return "[http] bind-address" in self.baseline.get("settings", ())
 
     def is_edit(self, difference, after):
-        # type: (rule.Difference, Dict[str, Any]) -> bool
+        # type: (rule.Difference, dict[str, t.Any]) -> bool
         """Return whether an operator's edit explains a difference."""
         if not self._was_v1():
             return super(Influxdb2Observer, self).is_edit(difference, after)
@@ -204,7 +204,7 @@ class Influxdb2Observer(Observer):
         return current_digest not in (staged_digest, digest(""))
 
     def expected(self, after, announced):
-        # type: (Dict[str, Any], List[Dict[str, Any]]) -> Tuple[Dict[str, Any], List[Dict[str, Any]]]
+        # type: (dict[str, t.Any], list[dict[str, t.Any]]) -> tuple[dict[str, t.Any], list[dict[str, t.Any]]]
         """Return the observation to compare with, and the changes that are announced.
 
         For a conversion, preflight has named what 2.x cannot do, and announced its paths.
@@ -218,7 +218,7 @@ class Influxdb2Observer(Observer):
         return converted, self._ended_by_conversion()
 
     def _translated_settings(self, after, announced):
-        # type: (Dict[str, Any], List[Dict[str, Any]]) -> Dict[str, str]
+        # type: (dict[str, t.Any], list[dict[str, t.Any]]) -> dict[str, str]
         """Return the settings that 2.x must have: those of 1.x, and the announced paths."""
         translated = translation.translate(self.baseline["settings"], self.baseline["defaults"])
         for announcement in announced:
@@ -230,7 +230,7 @@ class Influxdb2Observer(Observer):
         return translated
 
     def _ended_by_conversion(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return the announcements for what only 1.x has."""
         before = self.baseline
         _host, _colon, port = before["settings"]["[http] bind-address"].rpartition(":")
@@ -248,5 +248,5 @@ class Influxdb2Observer(Observer):
 
 
 def _settings_and_defaults(program, environment, account):
-    # type: (str, Dict[str, str], Any) -> Dict[str, Any]
+    # type: (str, dict[str, str], t.Any) -> dict[str, t.Any]
     return {"settings": settings.read(program, environment, account), "defaults": settings.defaults(program, account)}

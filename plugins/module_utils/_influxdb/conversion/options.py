@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Dict  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 OPTIONS = {
     "meta_dir": {"type": "path", "required": True},
@@ -20,4 +20,4 @@ OPTIONS = {
     "org": {"type": "str"},
     "username": {"type": "str"},
     "password": {"type": "str", "no_log": True},
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]

@@ -19,9 +19,9 @@ __metaclass__ = type
 import collections
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import os_path, path_text
-from ..._typing import Any, Dict, List, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.timestamps import BILLION
 from ..formats import meta_file
@@ -31,7 +31,7 @@ from . import conversion, losses
 
 
 def of_conversion(params):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """Return the differences for the options of influxdb2_change_info. Raises FleetError if one side cannot be read."""
     backup_dir = os_path(params["backup_dir"])
     record = conversion.read_record(backup_dir)
@@ -52,7 +52,7 @@ def of_conversion(params):
 
 
 def _edited_by_clients(bolt_path, backup_dir):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return the names whose meaning in the bolt file has changed since the conversion; none if that is unknown."""
     first = losses.first_store(backup_dir, (store.BUCKETS, store.MAPPINGS, store.V1_USERS, store.DEFAULT_MAPPINGS))
     if not first:
@@ -62,7 +62,7 @@ def _edited_by_clients(bolt_path, backup_dir):
 
 
 def differing(expected, shown, with_new_defaults=False):
-    # type: (Dict[str, str], Dict[str, str], bool) -> List[str]
+    # type: (dict[str, str], dict[str, str], bool) -> list[str]
     """Return the names whose meaning differs. A default policy that only shown has counts if with_new_defaults."""
     names = []
     for name in sorted(set(expected).union(shown)):
@@ -76,7 +76,7 @@ def differing(expected, shown, with_new_defaults=False):
 
 
 def defined(source):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     """Return the meaning of a parsed meta.db, by the names in messages."""
     meaning = {}
     for database in source["databases"]:
@@ -97,7 +97,7 @@ def defined(source):
 
 
 def served(buckets, mappings, authorizations):
-    # type: (List[Dict[str, Any]], List[Dict[str, Any]], List[Dict[str, Any]]) -> Dict[str, str]
+    # type: (list[dict[str, t.Any]], list[dict[str, t.Any]], list[dict[str, t.Any]]) -> dict[str, str]
     """Return the meaning of the lists of the API."""
     retentions = {}
     for bucket in buckets:
@@ -106,7 +106,7 @@ def served(buckets, mappings, authorizations):
         retentions[bucket["id"]] = _retention(rule.get("everySeconds", 0), rule.get("shardGroupDurationSeconds", 0))
 
     meaning = {}
-    buckets_by_database = collections.defaultdict(set)  # type: Dict[str, Set[str]]
+    buckets_by_database = collections.defaultdict(set)  # type: dict[str, set[str]]
     for mapping in mappings:
         database = mapping["database"]
         policy = mapping["retention_policy"]
@@ -123,7 +123,7 @@ def served(buckets, mappings, authorizations):
 
 
 def stored(metadata):
-    # type: (store.Store) -> Dict[str, str]
+    # type: (store.Store) -> dict[str, str]
     """Return the meaning of a bolt file, by giving its records the form that they have in the API."""
     buckets = []
     for key, bucket in metadata.each(store.BUCKETS):
@@ -138,7 +138,7 @@ def stored(metadata):
 
 
 def _granted(authorization, buckets_by_database):
-    # type: (Dict[str, Any], Dict[str, Set[str]]) -> List[Tuple[str, str]]
+    # type: (dict[str, t.Any], dict[str, set[str]]) -> list[tuple[str, str]]
     """Return (action, database) for each whole database, and (action, resource) for each permission that is left."""
     permissions = set()
     for permission in authorization.get("permissions") or ():
@@ -169,7 +169,7 @@ def _retention(duration, shard_duration):
 
 
 def _rights(rights):
-    # type: (List[Tuple[str, str]]) -> str
+    # type: (list[tuple[str, str]]) -> str
     if not rights:
         return "no rights"
     return ", ".join("{0} {1}".format(action, subject) for action, subject in sorted(rights))

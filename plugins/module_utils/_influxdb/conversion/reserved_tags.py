@@ -16,8 +16,8 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
-from ..._typing import Any, Dict, Iterator, List, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.query import quote
 from ..api.selection import Selection
@@ -29,12 +29,12 @@ RESERVED = ("_field", "_measurement")
 
 
 def find(api, databases, period):
-    # type: (Any, List[Dict[str, Any]], int) -> Dict[str, List[str]]
+    # type: (t.Any, list[dict[str, t.Any]], int) -> dict[str, list[str]]
     """Return the uses that are "written" within the last period seconds, those only "stored", and the "errors".
 
     databases: those of the metastore.
     """
-    found = {"written": [], "stored": [], "errors": []}  # type: Dict[str, List[str]]
+    found = {"written": [], "stored": [], "errors": []}  # type: dict[str, list[str]]
     splitter = Splitter(api)
     since = int(time.time() - period) * BILLION
     for database in databases:
@@ -55,18 +55,18 @@ def find(api, databases, period):
 
 
 def _has_point(api, splitter, selection, key):
-    # type: (Any, Splitter, Selection, str) -> bool
+    # type: (t.Any, Splitter, Selection, str) -> bool
     """Return whether a selection has a point with a tag key."""
 
     def first_point(part):
-        # type: (Selection) -> Any
+        # type: (Selection) -> t.Any
         return api.query(u"{0} AND {1}::tag != '' LIMIT 1".format(part.select(u"*::field"), quote(key)), part.database)
 
     return any(splitter.read(selection, first_point))
 
 
 def _uses(api, database):
-    # type: (Any, str) -> Iterator[Tuple[str, str]]
+    # type: (t.Any, str) -> t.Iterator[tuple[str, str]]
     """Yield each measurement that has a reserved tag key, with that key."""
     for key in RESERVED:
         for row in api.query(u"SHOW MEASUREMENTS WHERE {0} =~ /./".format(quote(key)), database):

@@ -17,9 +17,9 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._host import files, links
 from ..._host.paths import list_dir, move_aside, os_path
-from ..._typing import Any, Dict, Set  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..formats import tombstones, tsm_file, wal
 from ..formats.series_file import SERIES
@@ -45,7 +45,7 @@ def is_derived(path):
 
 
 def make_owned(path, owner):
-    # type: (str, Dict[str, Any]) -> None
+    # type: (str, dict[str, t.Any]) -> None
     """Create a directory and its missing parents. owner: a result of files.ownership()."""
     if not os.path.isdir(path):
         make_owned(os.path.dirname(path), owner)
@@ -54,7 +54,7 @@ def make_owned(path, owner):
 
 
 def missing_bytes(new, source, old, target):
-    # type: (Dict[str, str], str, Dict[str, str], str) -> int
+    # type: (dict[str, str], str, dict[str, str], str) -> int
     """Return the size of the files in a policy of 2.x whose names its counterpart in 1.x lacks.
 
     new, old: the parts of 2.x and 1.x. source, target: the policy's path in each.
@@ -68,7 +68,7 @@ def missing_bytes(new, source, old, target):
 
 
 def carry_back(new, source, old, target, is_verified, uses_tsi1):
-    # type: (Dict[str, str], str, Dict[str, str], str, bool, bool) -> bool
+    # type: (dict[str, str], str, dict[str, str], str, bool, bool) -> bool
     """Give a shard of 1.x the files of its counterpart in 2.x; return whether that has changed it.
 
     new, old: the parts of 2.x and 1.x. source, target: the shard's path in each.
@@ -109,7 +109,7 @@ def carry_back(new, source, old, target, is_verified, uses_tsi1):
 
 
 def _stored_files(dirs, shard):
-    # type: (Dict[str, str], str) -> Dict[str, os.stat_result]
+    # type: (dict[str, str], str) -> dict[str, os.stat_result]
     """Return a shard's TSM, tombstone and WAL files by name, except empty ones."""
     names = list_dir(os.path.join(dirs["data"], shard)) + list_dir(os.path.join(dirs["wal"], shard))
     stored = {}
@@ -122,7 +122,7 @@ def _stored_files(dirs, shard):
 
 
 def _staying(v1_files, v2_files, is_verified):
-    # type: (Dict[str, os.stat_result], Dict[str, os.stat_result], bool) -> Set[str]
+    # type: (dict[str, os.stat_result], dict[str, os.stat_result], bool) -> set[str]
     """Return the names of the files of 1.x that stay as they are."""
     staying = set()
     for name, info in v1_files.items():
@@ -135,7 +135,7 @@ def _staying(v1_files, v2_files, is_verified):
 
 
 def _holds_original_data(name, v2_files):
-    # type: (str, Dict[str, os.stat_result]) -> bool
+    # type: (str, dict[str, os.stat_result]) -> bool
     """Return whether a file of 1.x is a TSM file, or a tombstone file of which 2.x has no later version."""
     if name.endswith(tombstones.SUFFIX):
         return name not in v2_files
@@ -152,7 +152,7 @@ def _reset_indexes(data_dir, shard, wants_tsi1):
 
 
 def _move_file_aside(dirs, shard, name):
-    # type: (Dict[str, str], str, str) -> None
+    # type: (dict[str, str], str, str) -> None
     """Move a shard's file out of the data or WAL directory, if it exists."""
     path = file_path(dirs, shard, name)
     if os.path.lexists(path):

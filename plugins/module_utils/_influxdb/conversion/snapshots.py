@@ -15,9 +15,9 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.files import remove_entry
 from ..._host.store import make_dir, write_json
-from ..._typing import Any, Dict, List, Tuple  # noqa: F401
 from ..snapshot import snapshot
 from ..snapshot.options import FILES
 from ..swap.swap_snapshots import SwapSnapshots
@@ -26,7 +26,7 @@ from .conversion import Conversion
 
 
 def from_options(parameters, backup_dir, probe):
-    # type: (Dict[str, Any], str, Any) -> Tuple[List[Any], SwapSnapshots]
+    # type: (dict[str, t.Any], str, t.Any) -> tuple[list[t.Any], SwapSnapshots]
     """Return the data changes and the snapshots for the options conversion and snapshot of node_swap."""
     discards = parameters["snapshot"]["restore"] and parameters["state"] == "restored"
     params = dict(parameters["conversion"], token=parameters["token"])
@@ -38,12 +38,12 @@ class ConvertedSnapshots(SwapSnapshots):
     """The snapshots of one swap with a conversion. The base class sets _warn when a rollback begins."""
 
     def __init__(self, conversion, backup_dir, probe):
-        # type: (Conversion, str, Any) -> None
+        # type: (Conversion, str, t.Any) -> None
         super(ConvertedSnapshots, self).__init__(conversion.new, backup_dir, probe, conversion)
         self._conversion = conversion
 
     def _starting_dirs(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the parts of the version that is about to start."""
         return self._conversion.old if self._warn else self._conversion.new
 
@@ -63,7 +63,7 @@ class ConvertedSnapshots(SwapSnapshots):
         return snapshot.Builder(conversion.old, self._backup_dir, shards.is_derived)
 
     def _moved_parts_of_2x(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the parts of 2.x where the rollback has moved them. Each single file is in a directory of its own."""
         parts = self._conversion.aside()
         for part in FILES:
@@ -74,7 +74,7 @@ class ConvertedSnapshots(SwapSnapshots):
         # type: () -> snapshot.Snapshot
         builder = self._building()
         # For each policy's directory in the other version, its name in the version that starts
-        names = {}  # type: Dict[str, str]
+        names = {}  # type: dict[str, str]
         if self._conversion.record.get("buckets"):
             names = self._conversion.names()
         if self._warn:
@@ -85,7 +85,7 @@ class ConvertedSnapshots(SwapSnapshots):
         return builder.finish(self._purpose(), converted=(self._starting_dirs(), names))
 
     def _return_unverified_snapshots(self, names):
-        # type: (Dict[str, str]) -> None
+        # type: (dict[str, str]) -> None
         """Give the conversion's snapshot the layout of 1.x again, unless the upgrade was verified.
 
         Until then, 1.x must also hold what it held before.

@@ -10,11 +10,11 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.error_output import failure_text
 from ..._host.paths import os_path
-from ..._typing import Any, Dict  # noqa: F401
 from ..server import rehearsal
 from ..v2 import settings, store
 from .metadata_conversion import PRIMARY_BUCKET
@@ -31,7 +31,7 @@ OUTPUTS = (
 
 
 def run_upgrade(program, skeleton, params):
-    # type: (str, bytes, Dict[str, Any]) -> store.Store
+    # type: (str, bytes, dict[str, t.Any]) -> store.Store
     """Return the store that influxd upgrade makes of a skeleton.
 
     params: user, who runs the command, and the org, username, password and token for the setup of 2.x.

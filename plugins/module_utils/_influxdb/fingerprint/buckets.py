@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import itertools
 
-from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api.query import literal, quote
 from ..api.selection import Selection, within_limits
 from ..api.timestamps import BILLION, parse_time
@@ -28,18 +28,18 @@ BUCKET = ("database", "policy", "start", "end")
 
 
 def bucket_key(bucket):
-    # type: (Dict[str, Any]) -> Tuple[str, ...]
+    # type: (dict[str, t.Any]) -> tuple[str, ...]
     return tuple(bucket[key] for key in BUCKET)
 
 
 def expired(bucket, now):
-    # type: (Dict[str, Any], float) -> bool
+    # type: (dict[str, t.Any], float) -> bool
     """Return whether retention may have removed a bucket. now: seconds since 1970."""
     return bucket["expiry"] is not None and parse_time(bucket["expiry"]) <= now * BILLION
 
 
 def describe(place, field):
-    # type: (Tuple[str, ...], str) -> str
+    # type: (tuple[str, ...], str) -> str
     """Describe a field for a message. place: a bucket's key and a measurement."""
     database, policy, start, end, measurement = place
     template = u'Database "{0}", policy "{1}", measurement "{2}", field "{3}", from {4} to {5}'
@@ -47,7 +47,7 @@ def describe(place, field):
 
 
 def selection_of(bucket, measurement, end, earliest=FIRST_TIME):
-    # type: (Dict[str, Any], str, int, int) -> Selection
+    # type: (dict[str, t.Any], str, int, int) -> Selection
     """Select a measurement in the part of a bucket from earliest until before end, in the syntax of every version."""
     selected_start = max(earliest, parse_time(bucket["start"]))
     selected_end = min(end, parse_time(bucket["end"]))
@@ -55,17 +55,17 @@ def selection_of(bucket, measurement, end, earliest=FIRST_TIME):
 
 
 def tag_condition(tags):
-    # type: (Dict[str, str]) -> str
+    # type: (dict[str, str]) -> str
     """Return the continuation of a WHERE clause that selects the series with these tags."""
     return u"".join(u" AND {0} = {1}".format(quote(tag), literal(tags[tag])) for tag in sorted(tags))
 
 
 def first_rows(client, parts, limits):
-    # type: (Any, List[Selection], str) -> Iterator[Dict[str, Any]]
+    # type: (t.Any, list[Selection], str) -> t.Iterator[dict[str, t.Any]]
     """Iterate over the first rows of each series. limits: the LIMIT and SLIMIT clauses."""
 
     def query(part):
-        # type: (Selection) -> List[Dict[str, Any]]
+        # type: (Selection) -> list[dict[str, t.Any]]
         return client.query(part.select(u"*") + u" GROUP BY * " + limits, part.database)
 
     results = (rows for part in parts for rows in within_limits(client, part, query))
@@ -73,7 +73,7 @@ def first_rows(client, parts, limits):
 
 
 def batches(items, size, enough):
-    # type: (Iterable[Any], Callable[[Any], int], int) -> Iterator[List[Any]]
+    # type: (t.Iterable[t.Any], t.Callable[[t.Any], int], int) -> t.Iterator[list[t.Any]]
     """Group items, ending each group as soon as the sum of their sizes exceeds enough."""
     batch = []
     total = 0

@@ -18,10 +18,10 @@ import hashlib
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._evidence import Remark, sentences_of
 from ..._text import plural
-from ..._typing import Any, Dict, Iterable, List, Set  # noqa: F401
 from .digests import CHANGED, SAME, SETTLED, Outcome  # noqa: F401 (read by type comments)
 
 MAX_LISTED = 100
@@ -29,7 +29,7 @@ MAX_LISTED = 100
 
 
 def check_options(params):
-    # type: (Dict[str, Any]) -> None
+    # type: (dict[str, t.Any]) -> None
     """Reject negative limits before the first query."""
     for name in ("row_budget", "samples", "max_differences"):
         if params.get(name, 0) < 0:
@@ -37,7 +37,7 @@ def check_options(params):
 
 
 def alternating(items):
-    # type: (List[Any]) -> List[Any]
+    # type: (list[t.Any]) -> list[t.Any]
     """Order items alternately from the end and the start, so that a limited budget covers both."""
     waiting = collections.deque(items)
     ordered = []
@@ -49,7 +49,7 @@ def alternating(items):
 
 
 def uncovered(covered, parts, noun):
-    # type: (int, int, str) -> List[str]
+    # type: (int, int, str) -> list[str]
     """Return a sentence on the parts that a fingerprint omits, if it covers fewer than there are."""
     if covered >= parts:
         return []
@@ -57,7 +57,7 @@ def uncovered(covered, parts, noun):
 
 
 def unread(where, read, counted):
-    # type: (str, int, int) -> List[str]
+    # type: (str, int, int) -> list[str]
     """Return a sentence on the values that a server counts but does not return, if there are any."""
     if read >= counted:
         return []
@@ -69,15 +69,15 @@ class Comparison(object):
     """Differences are losses, skipped is what could not be compared, and additions and notes are neither."""
 
     def __init__(self, skipped=()):
-        # type: (Iterable[str]) -> None
-        self.differences = []  # type: List[Remark]
-        self.additions = []  # type: List[str]
-        self.notes = []  # type: List[str]
+        # type: (t.Iterable[str]) -> None
+        self.differences = []  # type: list[Remark]
+        self.additions = []  # type: list[str]
+        self.notes = []  # type: list[str]
         # The sentences of a stored baseline never change.
         self.skipped = [Remark(sentence, [sentence]) for sentence in skipped]
         self.expired_values = 0
         self.verified_values = 0
-        self._differing = set()  # type: Set[str]
+        self._differing = set()  # type: set[str]
 
     def counts(self, where, before, after):
         # type: (str, int, int) -> None
@@ -109,7 +109,7 @@ class Comparison(object):
             self.notes.append(sentence)
 
     def result(self, most):
-        # type: (int) -> Dict[str, Any]
+        # type: (int) -> dict[str, t.Any]
         """Return the module's result, with at most this many differences."""
         return {
             "changed": False,
@@ -127,12 +127,12 @@ class Comparison(object):
 
 
 def _native(sentences):
-    # type: (List[str]) -> List[str]
+    # type: (list[str]) -> list[str]
     return [to_native(sentence) for sentence in sentences]
 
 
 def _subjects(remarks):
-    # type: (List[Remark]) -> List[str]
+    # type: (list[Remark]) -> list[str]
     """Return the first subjects, and one digest for the rest: every field of a server can differ."""
     subjects = sorted(to_text(subject) for remark in remarks for subject in remark.subjects)
     listed = _native(subjects[:MAX_LISTED])
@@ -143,7 +143,7 @@ def _subjects(remarks):
 
 
 def _shortened(sentences):
-    # type: (List[str]) -> List[str]
+    # type: (list[str]) -> list[str]
     listed = _native(sentences[:MAX_LISTED])
     if len(sentences) > MAX_LISTED:
         listed.append("and {0} more".format(len(sentences) - MAX_LISTED))

@@ -17,7 +17,7 @@ __metaclass__ = type
 
 import collections
 
-from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..._version_rules.influxdb import (
     COUNTS_ALL_FIELDS,
     EMPTY_NAME_MEANS_ALL,
@@ -51,11 +51,11 @@ class Contents(object):
     """
 
     def __init__(self, client):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self._client = client
         self.splitter = Splitter(client)
-        self._fields_by_database = {}  # type: Dict[str, Dict[str, Optional[List[str]]]]
-        self._repeated_by_policy = {}  # type: Dict[Tuple[str, str], Optional[List[RepeatedSeries]]]
+        self._fields_by_database = {}  # type: dict[str, dict[str, t.Optional[list[str]]]]
+        self._repeated_by_policy = {}  # type: dict[tuple[str, str], t.Optional[list[RepeatedSeries]]]
         version_text = client.ping()["version"]
         version = version_tuple(version_text)
         self.needs_field_names = not COUNTS_ALL_FIELDS.applies_to(version)
@@ -68,7 +68,7 @@ class Contents(object):
         self._lists_fields_by_policy = EMPTY_NAME_MEANS_ALL.applies_to(version)
 
     def fields(self, database):
-        # type: (str) -> Dict[str, Optional[List[str]]]
+        # type: (str) -> dict[str, t.Optional[list[str]]]
         """Return the fields to count by measurement: a sorted list, or None if the server can count(*)."""
         if database not in self._fields_by_database:
             if self.needs_field_names:
@@ -79,7 +79,7 @@ class Contents(object):
         return self._fields_by_database[database]
 
     def field_groups(self, selection):
-        # type: (Selection) -> List[Optional[List[str]]]
+        # type: (Selection) -> list[t.Optional[list[str]]]
         """Return the fields of a measurement in groups to count together. None stands for all fields.
 
         The server evaluates a condition on tags once for each counted field, so a split by fields costs it far less.
@@ -102,7 +102,7 @@ class Contents(object):
         return self._may_hide_fields and not self.fields(database)
 
     def repeated_series(self, bucket):
-        # type: (Selection) -> List[RepeatedSeries]
+        # type: (Selection) -> list[RepeatedSeries]
         """Return the series that the server counts more than once, at least those in a bucket's time range.
 
         If several shards create a series concurrently, as at startup, 0.12 and 0.13 may index it once per shard
@@ -121,7 +121,7 @@ class Contents(object):
         return list(self._repeated_in(place, first_rows(self._client, parts, u"LIMIT 2")))
 
     def _repeated_in_small_policy(self, place, selections):
-        # type: (Tuple[str, str], List[Selection]) -> Optional[List[RepeatedSeries]]
+        # type: (tuple[str, str], list[Selection]) -> t.Optional[list[RepeatedSeries]]
         """Search all shards of a policy in one query. Return None if it is too large for that."""
         database, _policy = place
         shards = [shard for shard in read_shards(self._client) if (shard["database"], shard["policy"]) == place]
@@ -137,7 +137,7 @@ class Contents(object):
         return list(self._repeated_in(place, rows))
 
     def _repeated_in(self, place, first_two_rows):
-        # type: (Tuple[str, str], Iterable[Dict[str, Any]]) -> Iterator[RepeatedSeries]
+        # type: (tuple[str, str], t.Iterable[dict[str, t.Any]]) -> t.Iterator[RepeatedSeries]
         database, policy = place
         previous_point = None
         for row in first_two_rows:

@@ -28,8 +28,8 @@ import zlib
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 
 # The kinds of values. Each has its own sketch.
 SETTLED = "settled"
@@ -88,15 +88,15 @@ class Digests(object):
     """
 
     def __init__(self, baseline=None):
-        # type: (Optional[Digests]) -> None
+        # type: (t.Optional[Digests]) -> None
         self._has_baseline = baseline is not None
-        self.cells = {}  # type: Dict[Tuple[Any, str, str], _Cell]
-        self.sketches = collections.defaultdict(_empty_sketch)  # type: Dict[str, List[int]]
+        self.cells = {}  # type: dict[tuple[t.Any, str, str], _Cell]
+        self.sketches = collections.defaultdict(_empty_sketch)  # type: dict[str, list[int]]
         if baseline is not None:
             self.cells = {key: _Cell(cell.number, cell.first, cell.last) for key, cell in baseline.cells.items()}
 
     def add(self, place, field, kind, points):
-        # type: (Tuple[Any, ...], str, str, List[Tuple[int, str, Any]]) -> None
+        # type: (tuple[t.Any, ...], str, str, list[tuple[int, str, t.Any]]) -> None
         """Record points: time, identity (tags or sequence number) and value."""
         if not points:
             return
@@ -126,13 +126,13 @@ class Digests(object):
         cell.count += len(points)
 
     def count(self, place, field):
-        # type: (Tuple[Any, ...], str) -> int
+        # type: (tuple[t.Any, ...], str) -> int
         """Return how many values of a field were recorded."""
         keys = [(place, field, kind) for kind in (SETTLED, ACTIVE, REWRITTEN)]
         return sum(self.cells[key].count for key in keys if key in self.cells)
 
     def ordered_cells(self):
-        # type: () -> List[Tuple[Tuple[Any, str, str], _Cell]]
+        # type: () -> list[tuple[tuple[t.Any, str, str], _Cell]]
         """Return each key with its cell, in the order of the cells' numbers."""
         keys = sorted(self.cells, key=lambda key: self.cells[key].number)
         return [(key, self.cells[key]) for key in keys]
@@ -166,12 +166,12 @@ class Digests(object):
 
 
 def _empty_sketch():
-    # type: () -> List[int]
+    # type: () -> list[int]
     return [0] * (3 * SLOTS)
 
 
 def _canonical(value):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return a value as text that is the same for every version of the server."""
     if isinstance(value, float):
         # Servers print the same float as 1e+06 or 1000000, depending on the Go version that built them.
@@ -192,13 +192,13 @@ def _entry(number, hashed):
 
 
 def _slots(hashed):
-    # type: (int) -> Tuple[int, int, int]
+    # type: (int) -> tuple[int, int, int]
     """Return a hash's slot in each part of a sketch. Different bits of the hash choose each."""
     return hashed % SLOTS, SLOTS + (hashed >> 20) % SLOTS, 2 * SLOTS + (hashed >> 40) % SLOTS
 
 
 def _changes(before, after):
-    # type: (List[int], List[int]) -> Iterator[Tuple[int, int, int]]
+    # type: (list[int], list[int]) -> t.Iterator[tuple[int, int, int]]
     """Yield the cell's number, the hash and the sign (_ADDED or _REMOVED) of each change that two sketches reveal.
 
     A slot of their difference that holds a single entry reveals it. Taking that entry out of its other slots can leave
@@ -225,10 +225,10 @@ def _changes(before, after):
 
 
 def outcomes(before, after):
-    # type: (Digests, Digests) -> Iterator[Outcome]
+    # type: (Digests, Digests) -> t.Iterator[Outcome]
     """Compare each cell of a baseline with a reading that was made for it."""
     added_hashes = collections.Counter()  # type: collections.Counter[int]  # their sum, by the number of the cell
-    cells_with_removals = set()  # type: Set[int]
+    cells_with_removals = set()  # type: set[int]
     for kind in before.sketches:
         for number, hashed, sign in _changes(before.sketches[kind], after.sketches[kind]):
             if sign == _ADDED:

@@ -21,9 +21,9 @@ import json
 
 from ansible.module_utils.common.text.converters import container_to_text, to_bytes
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._text import plural
-from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..._version_rules.influxdb import RESTART_HIDES_NAMES
 from ..api.metadata import INTERNAL, read_metadata, read_shards, version_tuple
 from ..api.timestamps import BILLION, LAST_TIME, format_time, parse_time
@@ -42,7 +42,7 @@ LEVELS = ("metadata", "series", "points")
 
 
 def fingerprint(params, client, clock):
-    # type: (Dict[str, Any], Any, Callable[[], float]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Any, t.Callable[[], float]) -> dict[str, t.Any]
     """Return the result of influxdb_fingerprint. clock: seconds since 1970."""
     check_options(params)
     # Python 2.7 passes bytes, which do not compare equal to the server's text.
@@ -67,7 +67,7 @@ def fingerprint(params, client, clock):
 
 
 def take(client, params, now):
-    # type: (Any, Dict[str, Any], float) -> Dict[str, Any]
+    # type: (t.Any, dict[str, t.Any], float) -> dict[str, t.Any]
     """Take a first fingerprint."""
     if params["until"]:
         until = format_time(parse_time(params["until"]))
@@ -77,7 +77,7 @@ def take(client, params, now):
     metadata = read_user_metadata(client)
     if params["databases"]:
         metadata["databases"] = [entry for entry in metadata["databases"] if entry["name"] in params["databases"]]
-    taken = {"until": until, "metadata": metadata, "buckets": [], "series": {}, "skipped": []}  # type: Dict[str, Any]
+    taken = {"until": until, "metadata": metadata, "buckets": [], "series": {}, "skipped": []}  # type: dict[str, t.Any]
 
     level = params["level"]
     if level == "points":
@@ -94,7 +94,7 @@ def take(client, params, now):
 
 
 def _take_series(client, params, taken, now):
-    # type: (Any, Dict[str, Any], Dict[str, Any], float) -> None
+    # type: (t.Any, dict[str, t.Any], dict[str, t.Any], float) -> None
     """Add the numbers of series to a fingerprint."""
     budget = params["row_budget"] or None
     shards = read_shards(client)
@@ -104,7 +104,7 @@ def _take_series(client, params, taken, now):
 
 
 def _take_points(client, params, taken):
-    # type: (Any, Dict[str, Any], Dict[str, Any]) -> int
+    # type: (t.Any, dict[str, t.Any], dict[str, t.Any]) -> int
     """Add counts and, if requested, digests to a fingerprint. Return the number of shard groups, counted or not."""
     taken["all_times"] = bool(params.get("values")) and not params["until"]
     end = _end_of(taken)
@@ -126,7 +126,7 @@ def _take_points(client, params, taken):
 
 
 def _without_removed(client, buckets, end):
-    # type: (Any, List[Dict[str, Any]], int) -> List[Dict[str, Any]]
+    # type: (t.Any, list[dict[str, t.Any]], int) -> list[dict[str, t.Any]]
     """Return the buckets that never expire, or whose shard group the server still lists."""
     groups = shard_groups(read_shards(client), end)
     remaining = []
@@ -139,13 +139,13 @@ def _without_removed(client, buckets, end):
 
 
 def _end_of(taken):
-    # type: (Dict[str, Any]) -> int
+    # type: (dict[str, t.Any]) -> int
     """Return the time before which a fingerprint covers values."""
     return LAST_TIME if taken.get("all_times") else parse_time(taken["until"])
 
 
 def take_again(client, baseline, now):
-    # type: (Any, Dict[str, Any], float) -> Dict[str, Any]
+    # type: (t.Any, dict[str, t.Any], float) -> dict[str, t.Any]
     """Take a fingerprint of exactly what the baseline covers."""
     digests = None
     if "digests" in baseline:
@@ -154,7 +154,7 @@ def take_again(client, baseline, now):
     contents = Contents(client)
     end = _end_of(baseline)
 
-    taken = {}  # type: Dict[str, Any]
+    taken = {}  # type: dict[str, t.Any]
     for key in ("until", "all_times", "skipped", "expiring"):
         if key in baseline:
             taken[key] = baseline[key]
@@ -185,7 +185,7 @@ def take_again(client, baseline, now):
 
 
 def compare(params, after, now, blanks_hidden):
-    # type: (Dict[str, Any], Dict[str, Any], float, bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any], float, bool) -> dict[str, t.Any]
     """Compare the baseline in params with the fingerprint that take_again() returned for it.
 
     blanks_hidden: as for compare_counts().
@@ -213,7 +213,7 @@ def compare(params, after, now, blanks_hidden):
 
 
 def _not_covered(baseline):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """Return what a baseline has left out: its own list, or else what its totals show."""
     if baseline.get("skipped"):
         return baseline["skipped"]
@@ -223,7 +223,7 @@ def _not_covered(baseline):
 
 
 def check_baseline(baseline):
-    # type: (Dict[str, Any]) -> None
+    # type: (dict[str, t.Any]) -> None
     """Fail unless a baseline has the schema, the keys and a level of this module's fingerprints."""
     is_complete = all(key in baseline for key in ("until", "metadata", "buckets", "series", "totals"))
     if not is_complete or baseline.get("schema") != SCHEMA or baseline.get("level") not in LEVELS:
@@ -235,7 +235,7 @@ def check_baseline(baseline):
 
 
 def read_user_metadata(client):
-    # type: (Any) -> Dict[str, Any]
+    # type: (t.Any) -> dict[str, t.Any]
     """Return the metadata without the _internal database."""
     metadata = read_metadata(client)
     user_databases = [database for database in metadata["databases"] if database["name"] != INTERNAL]
@@ -243,7 +243,7 @@ def read_user_metadata(client):
 
 
 def _completed(taken, level, now, parts):
-    # type: (Dict[str, Any], str, float, int) -> Dict[str, Any]
+    # type: (dict[str, t.Any], str, float, int) -> dict[str, t.Any]
     """Return a fingerprint with its totals and its own checksum.
 
     parts: how many shard groups there were to cover, or how many databases at the level series.
@@ -264,7 +264,7 @@ def _completed(taken, level, now, parts):
 
 
 def _metadata_totals(metadata):
-    # type: (Dict[str, Any]) -> Dict[str, int]
+    # type: (dict[str, t.Any]) -> dict[str, int]
     databases = metadata["databases"]
     policies = sum(len(database["retention_policies"]) for database in databases)
     continuous_queries = sum(len(database["continuous_queries"]) for database in databases)
@@ -279,7 +279,7 @@ def _metadata_totals(metadata):
 
 
 def _value_totals(buckets, all_groups):
-    # type: (List[Dict[str, Any]], int) -> Dict[str, int]
+    # type: (list[dict[str, t.Any]], int) -> dict[str, int]
     measurements = set()
     values = 0
     for bucket in buckets:
@@ -290,7 +290,7 @@ def _value_totals(buckets, all_groups):
 
 
 def _series_totals(series_by_database, all_databases):
-    # type: (Dict[str, Dict[str, int]], int) -> Dict[str, int]
+    # type: (dict[str, dict[str, int]], int) -> dict[str, int]
     measurements = 0
     series = 0
     for by_measurement in series_by_database.values():

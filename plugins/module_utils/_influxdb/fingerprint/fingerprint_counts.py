@@ -18,9 +18,9 @@ __metaclass__ = type
 import collections
 import functools
 
+from ... import _annotations as t  # noqa: F401
 from ..._evidence import Remark
 from ..._text import plural
-from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.query import QueryFailed, quote
 from ..api.selection import Selection  # noqa: F401 (read by type comments)
@@ -34,7 +34,7 @@ COUNT_PREFIX = "count_"
 
 
 def shard_groups(shards, end):
-    # type: (List[Dict[str, Any]], int) -> List[Dict[str, Any]]
+    # type: (list[dict[str, t.Any]], int) -> list[dict[str, t.Any]]
     """Return the distinct time ranges of the user databases' shards that begin before end, in time order."""
     groups = {}
     for shard in shards:
@@ -47,12 +47,12 @@ def shard_groups(shards, end):
 
 
 def _time_order(group):
-    # type: (Dict[str, Any]) -> Tuple[int, str, str]
+    # type: (dict[str, t.Any]) -> tuple[int, str, str]
     return parse_time(group["start"]), group["database"], group["policy"]
 
 
 def _is_earliest_possible(shard):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether a shard is in the shard group of September 1677."""
     start = parse_time(shard["start"])
     # At a restart, its start overflows to 2262.
@@ -60,12 +60,12 @@ def _is_earliest_possible(shard):
 
 
 def take_counts(client, contents, shards, end, budget):
-    # type: (Any, Contents, List[Dict[str, Any]], int, Optional[int]) -> Tuple[List[Dict[str, Any]], List[str]]
+    # type: (t.Any, Contents, list[dict[str, t.Any]], int, t.Optional[int]) -> tuple[list[dict[str, t.Any]], list[str]]
     """Return the counted buckets, and what was left out. budget: the most counts to record, None for no limit."""
     groups = shard_groups(shards, end)
     skipped = sorted(set(_unreadable(contents, shards, groups)))
     countable = [group for group in alternating(groups) if not contents.is_hidden(group["database"])]
-    buckets = []  # type: List[Dict[str, Any]]
+    buckets = []  # type: list[dict[str, t.Any]]
     for group in countable:
         counts = count_bucket(client, contents, group, end)
         if budget is not None:
@@ -81,7 +81,7 @@ def take_counts(client, contents, shards, end, budget):
 
 
 def _unreadable(contents, shards, groups):
-    # type: (Contents, List[Dict[str, Any]], List[Dict[str, Any]]) -> Iterator[str]
+    # type: (Contents, list[dict[str, t.Any]], list[dict[str, t.Any]]) -> t.Iterator[str]
     """Yield a sentence for each shard or shard group that cannot be counted in full."""
     for shard in shards:
         if _is_earliest_possible(shard):
@@ -94,12 +94,12 @@ def _unreadable(contents, shards, groups):
 
 
 def _describe_policy(group):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     return u'Database "{database}", policy "{policy}"'.format(**group)
 
 
 def count_bucket(client, contents, bucket, end):
-    # type: (Any, Contents, Dict[str, Any], int) -> Dict[str, Dict[str, int]]
+    # type: (t.Any, Contents, dict[str, t.Any], int) -> dict[str, dict[str, int]]
     """Return {measurement: {field: number of values}} of one bucket before end, without zeros."""
     fields = contents.fields(bucket["database"])
     whole_bucket = selection_of(bucket, u"", end, contents.earliest)
@@ -136,7 +136,7 @@ def count_bucket(client, contents, bucket, end):
 
 
 def _subtract_repeats(client, whole_bucket, series, by_field):
-    # type: (Any, Selection, RepeatedSeries, Dict[str, int]) -> None
+    # type: (t.Any, Selection, RepeatedSeries, dict[str, int]) -> None
     """Correct the counts of a measurement, so that they include a repeated series only once."""
     fields = sorted(by_field)
     selection = whole_bucket._replace(measurement=series.measurement)
@@ -147,7 +147,7 @@ def _subtract_repeats(client, whole_bucket, series, by_field):
 
 
 def recount_bucket(client, contents, bucket, end):
-    # type: (Any, Contents, Dict[str, Any], int) -> Dict[str, Dict[str, int]]
+    # type: (t.Any, Contents, dict[str, t.Any], int) -> dict[str, dict[str, int]]
     """Recount a baseline's bucket. If a cluster reports less, query whole rows, which is slower but complete."""
     counts = count_bucket(client, contents, bucket, end)
     if not contents.may_omit_fields:
@@ -162,17 +162,17 @@ def recount_bucket(client, contents, bucket, end):
 
 
 def _has_fewer(after, before):
-    # type: (Dict[str, int], Dict[str, int]) -> bool
+    # type: (dict[str, int], dict[str, int]) -> bool
     """Return whether any field has fewer values than before."""
     return any(after.get(field, 0) < count for field, count in before.items())
 
 
 def _count_in_parts(client, contents, selection, whole_rows):
-    # type: (Any, Contents, Selection, bool) -> Dict[str, int]
+    # type: (t.Any, Contents, Selection, bool) -> dict[str, int]
     """Count one measurement, in as many queries as its size and the server's limits require."""
 
     def query(fields, part):
-        # type: (Optional[List[str]], Selection) -> List[Dict[str, Any]]
+        # type: (t.Optional[list[str]], Selection) -> list[dict[str, t.Any]]
         return client.query(_statement(part, fields, whole_rows), part.database)
 
     # Named fields are counted until the same nanosecond as count(*) would be.
@@ -187,7 +187,7 @@ def _count_in_parts(client, contents, selection, whole_rows):
 
 
 def _statement(selection, fields, whole_rows=False):
-    # type: (Selection, Optional[List[str]], bool) -> str
+    # type: (Selection, t.Optional[list[str]], bool) -> str
     """Return the query that counts some fields, or all if fields is None."""
     if fields is not None:
         columns = [u"count({0}) AS n{1}".format(quote(field), index) for index, field in enumerate(fields)]
@@ -204,7 +204,7 @@ def _statement(selection, fields, whole_rows=False):
 
 
 def _counts_in(row, fields):
-    # type: (Dict[str, Any], Optional[List[str]]) -> Dict[str, int]
+    # type: (dict[str, t.Any], t.Optional[list[str]]) -> dict[str, int]
     """Return the counts by field in a row of the result of _statement(), without zeros."""
     if fields is None:
         columns = [(name, name[len(COUNT_PREFIX) :]) for name in row if name.startswith(COUNT_PREFIX)]
@@ -215,7 +215,7 @@ def _counts_in(row, fields):
 
 
 def compare_counts(comparison, before, after, now, blanks_hidden):
-    # type: (Comparison, Dict[str, Any], Dict[str, Any], float, bool) -> Set[Tuple[str, ...]]
+    # type: (Comparison, dict[str, t.Any], dict[str, t.Any], float, bool) -> set[tuple[str, ...]]
     """Compare the buckets of two fingerprints, and return the places whose digests are comparable.
 
     blanks_hidden: after a restart, the server returns nothing of a measurement with a space in its name.
@@ -250,7 +250,7 @@ def compare_counts(comparison, before, after, now, blanks_hidden):
 
 
 def _names_of(measurement, present):
-    # type: (str, Iterable[str]) -> List[str]
+    # type: (str, t.Iterable[str]) -> list[str]
     """Return a measurement's names in a fingerprint from a version that may parse names differently."""
     if measurement in present:
         return [measurement]

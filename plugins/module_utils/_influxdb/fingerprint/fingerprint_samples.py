@@ -13,8 +13,8 @@ import json
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._evidence import Remark
-from ..._typing import Any, Dict, Iterator, List  # noqa: F401
 from ..api.timestamps import parse_time
 from .buckets import BUCKET, expired, first_rows, selection_of, tag_condition
 
@@ -22,7 +22,7 @@ SAMPLED_POINTS = 20
 
 
 def take_samples(client, buckets, most, until):
-    # type: (Any, List[Dict[str, Any]], int, str) -> Iterator[Dict[str, Any]]
+    # type: (t.Any, list[dict[str, t.Any]], int, str) -> t.Iterator[dict[str, t.Any]]
     """Yield at most so many samples, spread evenly over the counted measurements and time ranges."""
     candidates = []
     for bucket in buckets:
@@ -45,7 +45,7 @@ def take_samples(client, buckets, most, until):
 
 
 def with_checksum(client, sample, until):
-    # type: (Any, Dict[str, Any], str) -> Dict[str, Any]
+    # type: (t.Any, dict[str, t.Any], str) -> dict[str, t.Any]
     """Return the sample with a checksum of its series' first values."""
     selection = selection_of(sample, sample["measurement"], parse_time(until))
     statement = u"{0}{1} LIMIT {2}".format(selection.select(u"*"), tag_condition(sample["tags"]), SAMPLED_POINTS)
@@ -58,7 +58,7 @@ def with_checksum(client, sample, until):
 
 
 def sample_differences(before, after, now):
-    # type: (List[Dict[str, Any]], List[Dict[str, Any]], float) -> Iterator[Remark]
+    # type: (list[dict[str, t.Any]], list[dict[str, t.Any]], float) -> t.Iterator[Remark]
     """Yield a remark for each sample that has changed or is gone, unless it has expired."""
     template = (
         u'Database "{database}", policy "{policy}", measurement "{measurement}", from {start}, tags {tags}: '

@@ -15,8 +15,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t  # noqa: F401
 from ..._evidence import Remark
-from ..._typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401
 from ..api.index import Index
 from ..api.splitter import Splitter
 from ..api.timestamps import BILLION, DAY, LAST_TIME
@@ -28,7 +28,7 @@ NOT_COUNTED = None
 
 
 def take_series(client, databases, shards, budget):
-    # type: (Any, List[Dict[str, Any]], List[Dict[str, Any]], Optional[int]) -> Tuple[Dict[str, Dict[str, int]], List[str]]
+    # type: (t.Any, list[dict[str, t.Any]], list[dict[str, t.Any]], t.Optional[int]) -> tuple[dict[str, dict[str, int]], list[str]]
     """Return {database: {measurement: number of series}}, and what was left out.
 
     budget: the most series in all databases together, None for no limit.
@@ -48,7 +48,7 @@ def take_series(client, databases, shards, budget):
 
 
 def count_series(client, database, shards):
-    # type: (Any, Dict[str, Any], List[Dict[str, Any]]) -> Dict[str, int]
+    # type: (t.Any, dict[str, t.Any], list[dict[str, t.Any]]) -> dict[str, int]
     """Return {measurement: number of series}, the largest of any policy.
 
     The inmem index lists the series of the whole database for each policy that has a shard group; tsi1 lists those of
@@ -56,7 +56,7 @@ def count_series(client, database, shards):
     """
     index = Index(client)
     has_shards = any(shard["database"] == database["name"] for shard in shards)
-    largest = {}  # type: Dict[str, int]
+    largest = {}  # type: dict[str, int]
     for policy in database["retention_policies"]:
         for measurement, count in index.series_counts(database["name"], policy["name"], has_shards).items():
             largest[measurement] = max(count, largest.get(measurement, 0))
@@ -64,7 +64,7 @@ def count_series(client, database, shards):
 
 
 def expiring_series(client, groups, series, now):
-    # type: (Any, List[Dict[str, Any]], Dict[str, Dict[str, int]], float) -> List[Dict[str, Any]]
+    # type: (t.Any, list[dict[str, t.Any]], dict[str, dict[str, int]], float) -> list[dict[str, t.Any]]
     """List the shard groups that will ever expire. Those that do within a day have their series counted."""
     tomorrow = now + DAY // BILLION
     splitter = Splitter(client)
@@ -73,7 +73,7 @@ def expiring_series(client, groups, series, now):
         database = group["database"]
         if group["expiry"] is None or database not in series:
             continue
-        counts = NOT_COUNTED  # type: Optional[Dict[str, int]]
+        counts = NOT_COUNTED  # type: t.Optional[dict[str, int]]
         if expired(group, tomorrow):
             counts = _count_in_group(client, splitter, group, series[database])
         expiring.append({"database": database, "expiry": group["expiry"], "series": counts})
@@ -81,7 +81,7 @@ def expiring_series(client, groups, series, now):
 
 
 def _count_in_group(client, splitter, group, measurements):
-    # type: (Any, Splitter, Dict[str, Any], Iterable[str]) -> Dict[str, int]
+    # type: (t.Any, Splitter, dict[str, t.Any], t.Iterable[str]) -> dict[str, int]
     """Return how many series of each measurement have a value in a shard group."""
     counts = {}
     for measurement in measurements:
@@ -92,7 +92,7 @@ def _count_in_group(client, splitter, group, measurements):
 
 
 def compare_series(comparison, before, after, now):
-    # type: (Comparison, Dict[str, Any], Dict[str, Any], float) -> None
+    # type: (Comparison, dict[str, t.Any], dict[str, t.Any], float) -> None
     """Record each measurement that has fewer series: as a note, as skipped, or as a difference."""
     for database, counts in sorted(before["series"].items()):
         expired_counts = []

@@ -21,8 +21,8 @@ import functools
 import json
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import PADS_FIELDS, RESTART_HIDES_NAMES, UNPADDED_FIELDS
 from ..api.durations import SECONDS
 from ..api.metadata import version_tuple
@@ -51,7 +51,7 @@ Kinds = collections.namedtuple("Kinds", ["older", "boundary", "recent"])
 
 
 def read_values(client, digests, buckets, baseline, contents, end):
-    # type: (Any, Digests, List[Dict[str, Any]], Dict[str, Any], Contents, int) -> None
+    # type: (t.Any, Digests, list[dict[str, t.Any]], dict[str, t.Any], Contents, int) -> None
     """Add the buckets' values before end to digests. baseline: has until and metadata."""
     until = parse_time(baseline["until"])
     resamplings = list(_resamplings(baseline["metadata"]))
@@ -70,7 +70,7 @@ def read_values(client, digests, buckets, baseline, contents, end):
 
 
 def _kinds(bucket, measurement, until, resamplings):
-    # type: (Dict[str, Any], str, int, List[Resampling]) -> Kinds
+    # type: (dict[str, t.Any], str, int, list[Resampling]) -> Kinds
     expires_soon = bucket["expiry"] is not None and parse_time(bucket["expiry"]) < until + DAY
     older = ACTIVE if expires_soon else SETTLED
     recent_since = until - RECENT_SECONDS * BILLION
@@ -81,7 +81,7 @@ def _kinds(bucket, measurement, until, resamplings):
 
 
 def _writes_to(resampling, bucket, measurement):
-    # type: (Resampling, Dict[str, Any], str) -> bool
+    # type: (Resampling, dict[str, t.Any], str) -> bool
     return (
         resampling.database in (ANY, bucket["database"])
         and resampling.policy in (ANY, bucket["policy"])
@@ -90,7 +90,7 @@ def _writes_to(resampling, bucket, measurement):
 
 
 def _resamplings(metadata):
-    # type: (Dict[str, Any]) -> Iterator[Resampling]
+    # type: (dict[str, t.Any]) -> t.Iterator[Resampling]
     for database in metadata["databases"]:
         for query in database["continuous_queries"]:
             match = RESAMPLING.search(query["query"])
@@ -107,7 +107,7 @@ def _resamplings(metadata):
 
 
 def _unquoted(name):
-    # type: (Optional[str]) -> str
+    # type: (t.Optional[str]) -> str
     """Return an identifier without its quotation marks and escapes; empty if the query omits it."""
     if not name:
         return u""
@@ -118,13 +118,13 @@ class _MeasurementReader(object):
     """Reads one measurement in one bucket into digests."""
 
     def __init__(self, client, splitter, digests, place, kinds):
-        # type: (Any, Splitter, Digests, Tuple[str, ...], Kinds) -> None
+        # type: (t.Any, Splitter, Digests, tuple[str, ...], Kinds) -> None
         self._client = client
         self._splitter = splitter
         self._digests = digests
         self._place = place
         self._kinds = kinds
-        self._latest_by_series = {}  # type: Dict[str, int]
+        self._latest_by_series = {}  # type: dict[str, int]
 
     def read(self, columns, selection):
         # type: (str, Selection) -> None
@@ -154,7 +154,7 @@ class _MeasurementReader(object):
                     self._digests.add(self._place, field, kind, points)
 
     def _new_rows(self, series, rows):
-        # type: (str, List[List[Any]]) -> Tuple[List[List[Any]], List[List[Any]]]
+        # type: (str, list[list[t.Any]]) -> tuple[list[list[t.Any]], list[list[t.Any]]]
         """Return the rows that were not read before, as the older and the recent ones."""
         boundary = self._kinds.boundary
         older = []
@@ -173,7 +173,7 @@ class _MeasurementReader(object):
 
 
 def unread_values(digests, buckets):
-    # type: (Digests, List[Dict[str, Any]]) -> List[str]
+    # type: (Digests, list[dict[str, t.Any]]) -> list[str]
     """List the fields of which fewer values were read than counted."""
     sentences = []
     for bucket in buckets:
@@ -185,11 +185,11 @@ def unread_values(digests, buckets):
 
 
 def unreadable_measurements(client, buckets):
-    # type: (Any, List[Dict[str, Any]]) -> List[str]
+    # type: (t.Any, list[dict[str, t.Any]]) -> list[str]
     """List the measurements that versions before 0.13 name, but return nothing of after a restart."""
     if not RESTART_HIDES_NAMES.applies_to(version_tuple(client.ping()["version"])):
         return []
-    counted_by_database = {}  # type: Dict[str, Set[str]]
+    counted_by_database = {}  # type: dict[str, set[str]]
     for bucket in buckets:
         counted_by_database.setdefault(bucket["database"], set()).update(bucket["counts"])
 

@@ -18,8 +18,8 @@ import json
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._evidence import Remark
-from ..._typing import Any, Dict, List, Set, Tuple  # noqa: F401
 from ..api.metadata import masked_destinations
 
 PRIVILEGES = {"NO PRIVILEGES": (), "ALL PRIVILEGES": ("READ", "WRITE")}
@@ -27,7 +27,7 @@ PRIVILEGES = {"NO PRIVILEGES": (), "ALL PRIVILEGES": ("READ", "WRITE")}
 
 
 def metadata_differences(before, after):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[Remark]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> list[Remark]
     """Return a remark for each object that is gone, and for each property that has changed."""
     old_objects = _objects(before)
     new_objects = _objects(after)
@@ -41,7 +41,7 @@ def metadata_differences(before, after):
 
 
 def metadata_additions(before, after):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> list[str]
     """Return the names of new objects, and the privileges that existing users have gained."""
     labels = sorted(set(_objects(after)) - set(_objects(before)))
     old_users = {user["name"]: user for user in before["users"]}
@@ -58,7 +58,7 @@ def metadata_additions(before, after):
 
 
 def _privileges(grants):
-    # type: (Dict[str, str]) -> Set[Tuple[str, str]]
+    # type: (dict[str, str]) -> set[tuple[str, str]]
     """Return a user's grants as pairs of a database and READ or WRITE."""
     pairs = set()
     for database, grant in grants.items():
@@ -68,7 +68,7 @@ def _privileges(grants):
 
 
 def _changes(label, old, new):
-    # type: (str, Dict[str, Any], Dict[str, Any]) -> List[Remark]
+    # type: (str, dict[str, t.Any], dict[str, t.Any]) -> list[Remark]
     """Return a remark for each property of one object that is not preserved."""
     remarks = []
     for key in sorted(old):
@@ -79,7 +79,7 @@ def _changes(label, old, new):
 
 
 def _is_preserved(key, old, new):
-    # type: (str, Any, Any) -> bool
+    # type: (str, t.Any, t.Any) -> bool
     # None: that version does not report the property.
     if old is None or new is None:
         return True
@@ -95,14 +95,14 @@ def _is_preserved(key, old, new):
 
 
 def _shown(value):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     return json.dumps(value, ensure_ascii=False, sort_keys=True)
 
 
 def _objects(metadata):
-    # type: (Dict[str, Any]) -> Dict[str, Dict[str, Any]]
+    # type: (dict[str, t.Any]) -> dict[str, dict[str, t.Any]]
     """Return the properties of each object by its label in messages."""
-    objects = {}  # type: Dict[str, Dict[str, Any]]
+    objects = {}  # type: dict[str, dict[str, t.Any]]
     for database in metadata["databases"]:
         objects[u'Database "{0}"'.format(database["name"])] = {}
         for kind, entries in (
@@ -122,7 +122,7 @@ def _objects(metadata):
 
 
 def _properties(entry):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return an entry of the metadata without the keys that identify it."""
     properties = {key: value for key, value in entry.items() if key not in ("name", "policy")}
     if "destinations" in properties:

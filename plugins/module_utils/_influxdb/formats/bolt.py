@@ -20,7 +20,7 @@ import io
 import os
 import struct
 
-from ..._typing import Any, BinaryIO, Collection, Iterator, List, Optional, Set, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 MAGIC = 0xED0CDAED
 VERSION = 2
@@ -58,11 +58,11 @@ class Bucket(dict):  # type: ignore[type-arg]
     """Values are bytes, or further buckets. omitted: the names of the buckets in it that were not read."""
 
     sequence = 0
-    omitted = ()  # type: Tuple[bytes, ...]
+    omitted = ()  # type: tuple[bytes, ...]
 
 
 def newest_meta(stream):
-    # type: (BinaryIO) -> Meta
+    # type: (t.BinaryIO) -> Meta
     """Return the newest intact meta page, which is the one that the server uses."""
     first = _meta_at(stream, 0)
     second = _second_meta(stream, [first.page_size] if first else PAGE_SIZES)
@@ -73,7 +73,7 @@ def newest_meta(stream):
 
 
 def _second_meta(stream, page_sizes):
-    # type: (BinaryIO, List[int]) -> Optional[Meta]
+    # type: (t.BinaryIO, list[int]) -> t.Optional[Meta]
     """Return the second meta page if it is intact. Its offset is the page size, which is one of those given."""
     for page_size in page_sizes:
         meta = _meta_at(stream, page_size)
@@ -83,7 +83,7 @@ def _second_meta(stream, page_sizes):
 
 
 def _meta_at(stream, offset):
-    # type: (BinaryIO, int) -> Optional[Meta]
+    # type: (t.BinaryIO, int) -> t.Optional[Meta]
     """Return the meta page at an offset, or None if no intact one is there."""
     stream.seek(offset + PAGE.size)
     stored = stream.read(META.size + CHECKSUM.size)
@@ -108,7 +108,7 @@ def _fnv1a(content):
 
 
 def read_page(stream, page_size, number):
-    # type: (BinaryIO, int, int) -> bytes
+    # type: (t.BinaryIO, int, int) -> bytes
     """Read a page and its overflow pages."""
     stream.seek(0, os.SEEK_END)
     if number * page_size >= stream.tell():
@@ -123,7 +123,7 @@ def read_page(stream, page_size, number):
 
 
 def value_of(stream, page_size, page, key):
-    # type: (BinaryIO, int, bytes, bytes) -> Optional[bytes]
+    # type: (t.BinaryIO, int, bytes, bytes) -> t.Optional[bytes]
     """Return the value of a key in the tree below a page, or None."""
     for _level in range(MAX_DEPTH):
         _id, flags, count, _overflow = PAGE.unpack_from(page)
@@ -140,7 +140,7 @@ def value_of(stream, page_size, page, key):
 
 
 def _leaf_items(page, count):
-    # type: (bytes, int) -> Iterator[Tuple[bytes, bytes, int]]
+    # type: (bytes, int) -> t.Iterator[tuple[bytes, bytes, int]]
     """Yield the key, the value and the flags of each element."""
     for index in range(count):
         element_start = PAGE.size + index * LEAF.size
@@ -154,7 +154,7 @@ def _leaf_items(page, count):
 
 
 def _branch_items(page, count):
-    # type: (bytes, int) -> List[Tuple[bytes, int]]
+    # type: (bytes, int) -> list[tuple[bytes, int]]
     """Return the first key and the number of each page below a branch."""
     items = []
     for index in range(count):
@@ -166,7 +166,7 @@ def _branch_items(page, count):
 
 
 def read(stream, names=None):
-    # type: (BinaryIO, Optional[Collection[bytes]]) -> Tuple[Bucket, int]
+    # type: (t.BinaryIO, t.Optional[t.Collection[bytes]]) -> tuple[Bucket, int]
     """Return the top bucket and the transaction. Raises ValueError if the file is damaged.
 
     names: which buckets in the top one to read, by default all. The stream must be unbuffered if a server is running.
@@ -185,7 +185,7 @@ def read(stream, names=None):
 
 
 def consistent_copy(stream):
-    # type: (BinaryIO) -> bytes
+    # type: (t.BinaryIO) -> bytes
     """Return the content of an unbuffered stream between two commits.
 
     A running server reuses the pages of earlier transactions, so a copy that overlaps a commit may be a mixture.
@@ -201,7 +201,7 @@ def consistent_copy(stream):
 
 
 def _parse(stream, names):
-    # type: (BinaryIO, Optional[Collection[bytes]]) -> Tuple[Bucket, int]
+    # type: (t.BinaryIO, t.Optional[t.Collection[bytes]]) -> tuple[Bucket, int]
     meta = newest_meta(stream)
     root = Bucket()
     try:
@@ -213,7 +213,7 @@ def _parse(stream, names):
 
 
 def holds(stream, root):
-    # type: (BinaryIO, Bucket) -> bool
+    # type: (t.BinaryIO, Bucket) -> bool
     """Return whether a file has exactly these keys and values, without a second copy of them in memory."""
     meta = newest_meta(stream)
     root_page = read_page(stream, meta.page_size, meta.root_page)
@@ -224,13 +224,13 @@ class _Reader(object):
     """One pass over the trees of a file. A page that it reaches twice is damage, so no cycle can trap it."""
 
     def __init__(self, stream, page_size):
-        # type: (BinaryIO, int) -> None
+        # type: (t.BinaryIO, int) -> None
         self._stream = stream
         self._page_size = page_size
-        self._pages_read = set()  # type: Set[int]
+        self._pages_read = set()  # type: set[int]
 
     def fill(self, bucket, page, depth, names=None):
-        # type: (Bucket, bytes, int, Optional[Collection[bytes]]) -> None
+        # type: (Bucket, bytes, int, t.Optional[t.Collection[bytes]]) -> None
         """Add the items below a page to a bucket. If there are names, other buckets among the items are omitted."""
         if depth > MAX_DEPTH:
             raise ValueError("a page is not part of a tree")
@@ -246,7 +246,7 @@ class _Reader(object):
                 bucket.omitted += (key,)
 
     def holds(self, bucket, page):
-        # type: (Any, bytes) -> bool
+        # type: (t.Any, bytes) -> bool
         """Return whether the items below a page are those of a bucket, in the order of their keys."""
         remaining_keys = sorted(bucket, reverse=True)
         for key, value, is_bucket in self._items(page):
@@ -262,9 +262,9 @@ class _Reader(object):
         return not remaining_keys
 
     def _items(self, page):
-        # type: (bytes) -> Iterator[Tuple[bytes, bytes, int]]
+        # type: (bytes) -> t.Iterator[tuple[bytes, bytes, int]]
         """Yield the key, the value and whether that is a bucket, for each item below a page."""
-        pending = []  # type: List[int]  # page numbers, the next one last
+        pending = []  # type: list[int]  # page numbers, the next one last
         while True:
             _id, flags, count, _overflow = PAGE.unpack_from(page)
             if flags == IS_BRANCH:
@@ -302,7 +302,7 @@ def encode(root, transaction):
 
 
 def write(stream, root, transaction):
-    # type: (BinaryIO, Bucket, int) -> None
+    # type: (t.BinaryIO, Bucket, int) -> None
     """Fill an empty file with these buckets. Its transaction must be at least 1."""
     writer = _Writer(stream)
     root_page = writer.write_bucket(root)
@@ -327,7 +327,7 @@ class _Writer(object):
     """Appends trees to a file. An element is (key, value, flags) in a leaf, and (key, b"", page) in a branch."""
 
     def __init__(self, stream):
-        # type: (BinaryIO) -> None
+        # type: (t.BinaryIO) -> None
         self._stream = stream
         self.next_page = FIRST_DATA_PAGE
         stream.seek(self.next_page * PAGE_SIZE)
@@ -350,7 +350,7 @@ class _Writer(object):
         return root_page
 
     def _write_level(self, page_type, elements):
-        # type: (int, List[Tuple[bytes, bytes, int]]) -> List[Tuple[bytes, bytes, int]]
+        # type: (int, list[tuple[bytes, bytes, int]]) -> list[tuple[bytes, bytes, int]]
         """Write one level of a tree, and return the elements of the level above: one for each page."""
         parents = []
         for page_elements in _split_into_pages(elements):
@@ -361,7 +361,7 @@ class _Writer(object):
         return parents
 
     def _write_page(self, page_type, elements):
-        # type: (int, List[Tuple[bytes, bytes, int]]) -> int
+        # type: (int, list[tuple[bytes, bytes, int]]) -> int
         """Write a page with as many overflow pages as it needs, and return its number."""
         headers = []
         contents = []
@@ -384,9 +384,9 @@ class _Writer(object):
 
 
 def _split_into_pages(elements):
-    # type: (List[Tuple[bytes, bytes, int]]) -> List[List[Tuple[bytes, bytes, int]]]
+    # type: (list[tuple[bytes, bytes, int]]) -> list[list[tuple[bytes, bytes, int]]]
     """Return the elements of each page. Without elements, there is one empty page."""
-    pages = [[]]  # type: List[List[Tuple[bytes, bytes, int]]]
+    pages = [[]]  # type: list[list[tuple[bytes, bytes, int]]]
     used_bytes = PAGE.size
     for index, element in enumerate(elements):
         key, value, _flags_or_page = element

@@ -20,7 +20,7 @@ __metaclass__ = type
 import bisect
 import operator
 
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Set, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from . import encoding, index, wal
 from .errors import MALFORMED, Damaged
 from .index import ENTRY
@@ -41,17 +41,17 @@ class Block(object):
 
     first = 0
     last = 0
-    deleted = ()  # type: Sequence[Any]
+    deleted = ()  # type: t.Sequence[t.Any]
     rank = 0
     side = 0
 
     def content(self):
-        # type: () -> Any
+        # type: () -> t.Any
         """Return the points in the form that is cheapest to compare."""
         raise NotImplementedError
 
     def decode(self):
-        # type: () -> Tuple[List[int], List[Any]]
+        # type: () -> tuple[list[int], list[t.Any]]
         """Return the ascending timestamps and their values, including deleted ones."""
         raise NotImplementedError
 
@@ -71,12 +71,12 @@ class Block(object):
         return len(times)
 
     def first_value(self):
-        # type: () -> Any
+        # type: () -> t.Any
         _times, values = self.decode()
         return values[0]
 
     def points(self, start, end):
-        # type: (int, int) -> Dict[int, Any]
+        # type: (int, int) -> dict[int, t.Any]
         """Return the values by timestamp, from start to end, that are not deleted."""
         times, values = self.decode()
         low = bisect.bisect_left(times, start)
@@ -94,21 +94,21 @@ class FileBlock(Block):
     """A block of a TSM file, read when it is first needed. Reading raises Damaged."""
 
     def __init__(self, source, entry, deleted):
-        # type: (Any, Tuple[int, ...], List[Any]) -> None
+        # type: (t.Any, tuple[int, ...], list[t.Any]) -> None
         """entry: an unpacked ENTRY. deleted: the ranges of the whole key, of which the block keeps its own."""
         self.first, self.last, self._offset, self._size = entry
         if deleted:
             deleted = [(first, last) for first, last in deleted if first <= self.last and last >= self.first]
         self.deleted = deleted
         self._source = source
-        self._decoded = None  # type: Any
+        self._decoded = None  # type: t.Any
 
     def content(self):
-        # type: () -> Any
+        # type: () -> t.Any
         return self._source.block(self._offset, self._size)
 
     def decode(self):
-        # type: () -> Tuple[List[int], List[Any]]
+        # type: () -> tuple[list[int], list[t.Any]]
         if self._decoded is None:
             self._decoded = self._parse(encoding.decode)
         times, _values = self._decoded
@@ -126,11 +126,11 @@ class FileBlock(Block):
         return self._parse(encoding.count)
 
     def first_value(self):
-        # type: () -> Any
+        # type: () -> t.Any
         return self._parse(encoding.first_value)
 
     def _parse(self, parser):
-        # type: (Callable[[bytearray], Any]) -> Any
+        # type: (t.Callable[[bytearray], t.Any]) -> t.Any
         try:
             return parser(self.content())
         except MALFORMED as error:
@@ -141,7 +141,7 @@ class WalBlock(Block):
     """The points that the WAL holds for a key; at least one. The WAL's deletes are already applied."""
 
     def __init__(self, values_by_time, log):
-        # type: (Dict[int, Any], bytes) -> None
+        # type: (dict[int, t.Any], bytes) -> None
         times = sorted(values_by_time)
         self.first = times[0]
         self.last = times[-1]
@@ -149,11 +149,11 @@ class WalBlock(Block):
         self._log = log
 
     def content(self):
-        # type: () -> Any
+        # type: () -> t.Any
         return self._decoded
 
     def decode(self):
-        # type: () -> Tuple[List[int], List[Any]]
+        # type: () -> tuple[list[int], list[t.Any]]
         return self._decoded
 
     def value_type(self):
@@ -162,9 +162,9 @@ class WalBlock(Block):
 
 
 def blocks(column):
-    # type: (Sequence[Any]) -> List[Block]
+    # type: (t.Sequence[t.Any]) -> list[Block]
     """Return the blocks of a column in the order of their rank."""
-    ranked = []  # type: List[Block]
+    ranked = []  # type: list[Block]
     for source, data, tombstones in column:
         if source is None:
             values_by_time = wal.replay(data)
@@ -180,7 +180,7 @@ def blocks(column):
 
 
 def packed_times(source, entries):
-    # type: (Any, bytes) -> Iterator[bytes]
+    # type: (t.Any, bytes) -> t.Iterator[bytes]
     """Yield the encoded timestamps of each block of a key in a TSM file, without making the blocks. Raises Damaged."""
     for position in range(0, len(entries), ENTRY.size):
         _first, _last, offset, size = ENTRY.unpack_from(entries, position)
@@ -191,14 +191,14 @@ def packed_times(source, entries):
 
 
 def value_types(column):
-    # type: (Sequence[Any]) -> Set[int]
+    # type: (t.Sequence[t.Any]) -> set[int]
     """Return the types (encoding.py) of a column's values that are not deleted. Each part has only one."""
     remaining_parts = [part for part in column if first_point([part])]
     return {blocks([part])[0].value_type() for part in remaining_parts}
 
 
 def reaches(part, first, last):
-    # type: (Any, int, int) -> bool
+    # type: (t.Any, int, int) -> bool
     """Return whether a part may have points in a time range, without making its blocks."""
     source, entries, _tombstones = part
     if source is None:  # the WAL has no index, so it may have points in any range that is not empty
@@ -208,21 +208,21 @@ def reaches(part, first, last):
 
 
 def windows(*columns):
-    # type: (*Sequence[Any]) -> Iterator[Tuple[int, int, List[List[Block]]]]
+    # type: (*t.Sequence[t.Any]) -> t.Iterator[tuple[int, int, list[list[Block]]]]
     """Cut the time that columns cover into ascending windows.
 
     Yield the start and the end of each, and for each column the blocks that reach into the window, by rank.
     A window ends where a block ends. Blocks are released once they are passed, so only a few are ever decoded at the
     same time.
     """
-    waiting = []  # type: List[Block]
+    waiting = []  # type: list[Block]
     for side, column in enumerate(columns):
         for block in blocks(column):
             block.side = side
             waiting.append(block)
     waiting.sort(key=_BY_FIRST_TIME, reverse=True)  # so that pop() takes the earliest
 
-    active = []  # type: List[Block]
+    active = []  # type: list[Block]
     end = 0
     while waiting or active:
         if active:
@@ -237,7 +237,7 @@ def windows(*columns):
             end = min(end, joining.last)
 
         active.sort(key=_BY_RANK)
-        blocks_by_side = [[] for _column in columns]  # type: List[List[Block]]
+        blocks_by_side = [[] for _column in columns]  # type: list[list[Block]]
         for block in active:
             blocks_by_side[block.side].append(block)
         yield start, end, blocks_by_side
@@ -245,16 +245,16 @@ def windows(*columns):
 
 
 def points(overlapping, start, end):
-    # type: (Sequence[Block], int, int) -> Dict[int, Any]
+    # type: (t.Sequence[Block], int, int) -> dict[int, t.Any]
     """Return the values by timestamp that some blocks, in the order of their rank, have in a window."""
-    values_by_time = {}  # type: Dict[int, Any]
+    values_by_time = {}  # type: dict[int, t.Any]
     for block in overlapping:
         values_by_time.update(block.points(start, end))
     return values_by_time
 
 
 def count(overlapping, start, end):
-    # type: (Sequence[Block], int, int) -> int
+    # type: (t.Sequence[Block], int, int) -> int
     """Return the number of values in a window, without decoding where it is one whole block."""
     block = overlapping[0]
     if len(overlapping) == 1 and not block.deleted and start <= block.first and block.last <= end:
@@ -263,10 +263,10 @@ def count(overlapping, start, end):
 
 
 def first_point(column):
-    # type: (Sequence[Any]) -> Optional[Tuple[int, Any]]
+    # type: (t.Sequence[t.Any]) -> t.Optional[tuple[int, t.Any]]
     """Return the earliest timestamp and its value; None if everything is deleted."""
     # This runs for every series. Without tombstones, the index shows which single block has to be read.
-    earliest = None  # type: Any  # a file's ENTRY or the WAL's point; both begin with the timestamp
+    earliest = None  # type: t.Any  # a file's ENTRY or the WAL's point; both begin with the timestamp
     earliest_source = None
     for source, data, tombstones in column:
         if tombstones:
@@ -282,7 +282,7 @@ def first_point(column):
 
 
 def _first_merged_point(column):
-    # type: (Sequence[Any]) -> Optional[Tuple[int, Any]]
+    # type: (t.Sequence[t.Any]) -> t.Optional[tuple[int, t.Any]]
     for start, end, (overlapping,) in windows(column):
         values_by_time = points(overlapping, start, end)
         if values_by_time:
@@ -291,7 +291,7 @@ def _first_merged_point(column):
 
 
 def _first_entry(entries):
-    # type: (bytes) -> Tuple[int, ...]
+    # type: (bytes) -> tuple[int, ...]
     """Return the ENTRY of the block that begins first. Of several such blocks that is the last, which overrides."""
     if len(entries) == ENTRY.size:
         return ENTRY.unpack(entries)
@@ -301,20 +301,20 @@ def _first_entry(entries):
 
 
 def _first_logged_point(log):
-    # type: (bytes) -> Any
+    # type: (bytes) -> t.Any
     values_by_time = wal.replay(log)
     return min(values_by_time.items()) if values_by_time else None
 
 
 def points_between(column, start, end):
-    # type: (Sequence[Any], int, int) -> Dict[int, Any]
+    # type: (t.Sequence[t.Any], int, int) -> dict[int, t.Any]
     """Return the values by timestamp that a column has from start to end."""
     overlapping = [block for block in blocks(column) if block.first <= end and block.last >= start]
     return points(overlapping, start, end)
 
 
 def point_at(column, time):
-    # type: (Sequence[Any], int) -> Optional[Tuple[int, Any]]
+    # type: (t.Sequence[t.Any], int) -> t.Optional[tuple[int, t.Any]]
     """Return the timestamp and the value that a column has then; None if it has none."""
     values_by_time = points_between(column, time, time)
     return values_by_time.popitem() if values_by_time else None

@@ -21,7 +21,7 @@ __metaclass__ = type
 
 import struct
 
-from ..._typing import Any, List, Optional, Sequence, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from .snappy import decompress, varint
 
 FLOAT, INTEGER, BOOLEAN, STRING, UNSIGNED = range(5)
@@ -57,13 +57,13 @@ def count(block):
 
 
 def count_all(blocks):
-    # type: (Sequence[bytes]) -> int
+    # type: (t.Sequence[bytes]) -> int
     """Return the number of points in some blocks."""
     total = 0
     # Many blocks have the timestamps of the one before, and so its count. These describe the last one that was counted.
     points = 0
     times_end = 0
-    times = None  # type: Optional[bytes]
+    times = None  # type: t.Optional[bytes]
     for block in blocks:
         if block[1:times_end] != times:
             content = bytearray(block)
@@ -83,7 +83,7 @@ def packed_times(block):
 
 
 def decode(block):
-    # type: (bytearray) -> Tuple[List[int], List[Any]]
+    # type: (bytearray) -> tuple[list[int], list[t.Any]]
     """Return the timestamps and values. Strings are bytes."""
     total = count(block)
     if not 0 < total <= MAX_POINTS:
@@ -99,7 +99,7 @@ def decode(block):
 
 
 def first_value(block):
-    # type: (bytearray) -> Any
+    # type: (bytearray) -> t.Any
     """Return the first value without decoding the others."""
     times_length, times_start = varint(block, 1)
     values_start = times_start + times_length
@@ -115,14 +115,14 @@ def first_value(block):
 
 
 def _words(data, limit):
-    # type: (bytearray, int) -> Tuple[int, ...]
+    # type: (bytearray, int) -> tuple[int, ...]
     """Return the unsigned numbers of eight bytes with which the data begins, up to a limit."""
     word_count = min(len(data) // 8, limit)
     return struct.unpack(">{0}Q".format(word_count), bytes(data[: 8 * word_count]))
 
 
 def _deltas(data, wanted):
-    # type: (bytearray, int) -> List[int]
+    # type: (bytearray, int) -> list[int]
     """Return the first number and the deltas that follow it, at most wanted numbers in all."""
     encoding = data[0] >> 4
     words = _words(data[1:], wanted)
@@ -149,7 +149,7 @@ def _deltas(data, wanted):
 
 
 def _running_sums(deltas):
-    # type: (List[int]) -> List[int]
+    # type: (list[int]) -> list[int]
     """Return the sum after each delta. It overflows as an int64 does."""
     sums = []
     # Shifted up by SIGN_BIT, every int64 is unsigned, so that a mask is all that the overflow needs.
@@ -161,7 +161,7 @@ def _running_sums(deltas):
 
 
 def _timestamps(data, wanted):
-    # type: (bytearray, int) -> List[int]
+    # type: (bytearray, int) -> list[int]
     """Decode timestamps. The low four bits of the first byte give the power of ten by which the deltas were divided."""
     numbers = _deltas(data, wanted)
     scale = 10 ** (data[0] & 15)
@@ -170,19 +170,19 @@ def _timestamps(data, wanted):
 
 
 def _integers(data, wanted):
-    # type: (bytearray, int) -> List[Any]
+    # type: (bytearray, int) -> list[t.Any]
     """Decode integers. Each number is in zigzag encoding, which has the sign in its lowest bit."""
     signed_deltas = [(zigzag >> 1) ^ -(zigzag & 1) for zigzag in _deltas(data, wanted)]
     return _running_sums(signed_deltas)
 
 
 def _unsigned(data, wanted):
-    # type: (bytearray, int) -> List[Any]
+    # type: (bytearray, int) -> list[t.Any]
     return [value & UINT64_MASK for value in _integers(data, wanted)]
 
 
 def _floats(data, wanted):
-    # type: (bytearray, int) -> List[Any]
+    # type: (bytearray, int) -> list[t.Any]
     """Decode floats in the Gorilla encoding. The first has 64 bits. Each further one begins with one of these:
 
     0    It equals the value before.
@@ -224,14 +224,14 @@ def _floats(data, wanted):
 
 
 def _booleans(data, wanted):
-    # type: (bytearray, int) -> List[Any]
+    # type: (bytearray, int) -> list[t.Any]
     """Decode booleans: after the first byte their number, and then a bit for each, the highest of a byte first."""
     stored_count, start = varint(data, 1)
     return [bool(data[start + (bit >> 3)] & (128 >> (bit & 7))) for bit in range(min(stored_count, wanted))]
 
 
 def _strings(data, wanted):
-    # type: (bytearray, int) -> List[Any]
+    # type: (bytearray, int) -> list[t.Any]
     """Decode strings: after the first byte a Snappy block, which has the length and the bytes of each."""
     content = bytearray(decompress(data[1:]))
     strings = []

@@ -12,9 +12,9 @@ import contextlib
 import struct
 import zlib
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import path_text
-from ..._typing import Any, Iterator  # noqa: F401
 
 _UNEXPLAINED = (LookupError, OverflowError, struct.error, zlib.error)
 """Errors whose text describes Python's problem, not the file's. The parsers give their own reasons as ValueError."""
@@ -29,7 +29,7 @@ class Damaged(FleetError):
     """
 
     def __init__(self, path, cause, kind="malformed"):
-        # type: (str, Any, str) -> None
+        # type: (str, t.Any, str) -> None
         if isinstance(cause, _UNEXPLAINED):
             cause = "a record is truncated or malformed"
         self.sentence = "{0} is damaged: {1}".format(path_text(path), cause)
@@ -39,7 +39,7 @@ class Damaged(FleetError):
 
 @contextlib.contextmanager
 def parsing(path):
-    # type: (str) -> Iterator[None]
+    # type: (str) -> t.Iterator[None]
     """Report decoding errors as damage to the file."""
     try:
         yield

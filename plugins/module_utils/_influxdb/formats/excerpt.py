@@ -14,7 +14,7 @@ __metaclass__ = type
 
 import zlib
 
-from ..._typing import Any, Dict, List, Set  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from . import keys
 
 SPREAD = 16
@@ -34,15 +34,15 @@ class ExcerptBuilder(object):
     """
 
     def __init__(self, index_bytes, state):
-        # type: (int, Dict[str, Any]) -> None
+        # type: (int, dict[str, t.Any]) -> None
         self._index_bytes = index_bytes
-        self._known_kinds = set()  # type: Set[Any]
+        self._known_kinds = set()  # type: set[t.Any]
         self._state = state
         state.setdefault("series", 0)
         state.setdefault("ranges", [])
 
     def add(self, start, end, series):
-        # type: (int, int, List[Any]) -> None
+        # type: (int, int, list[t.Any]) -> None
         """Take the piece between two positions. series: as index.Parser returns them."""
         self._count_series([prefix for _offset, prefix, _layout in series])
         if self._state["ranges"] is None:
@@ -62,7 +62,7 @@ class ExcerptBuilder(object):
         return position * SPREAD // self._index_bytes
 
     def _count_series(self, prefixes):
-        # type: (List[bytes]) -> None
+        # type: (list[bytes]) -> None
         # The parser can split a series, also between two pieces.
         self._state["series"] += len(set(prefixes))
         if zlib.crc32(prefixes[0]) == self._state.get("last"):

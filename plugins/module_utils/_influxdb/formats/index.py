@@ -21,7 +21,7 @@ __metaclass__ = type
 
 import struct
 
-from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from .encoding import UNSIGNED
 from .keys import SEPARATOR
 
@@ -43,7 +43,7 @@ LAYOUT_OVERHEAD = 4
 
 
 def times(entries):
-    # type: (bytes) -> Tuple[int, ...]
+    # type: (bytes) -> tuple[int, ...]
     """Return the first and the last timestamp of each ENTRY, alternately."""
     entry_count = len(entries) // ENTRY.size
     return struct.Struct(">" + "qq12x" * entry_count).unpack(entries)
@@ -66,7 +66,7 @@ class Layout(object):
     """
 
     def __init__(self, prefix_length, tails):
-        # type: (int, List[bytes]) -> None
+        # type: (int, list[bytes]) -> None
         # pylint: disable-next=invalid-unary-operand-type  # it does not know that Struct.size is a number
         self.fields = [tail[:-RECORD_BYTES] for tail in tails]
         if self.fields != sorted(self.fields):
@@ -74,12 +74,12 @@ class Layout(object):
         self.names = tuple(tail[: len(field) + 1] for tail, field in zip(tails, self.fields))
 
         # In the formats, "x" skips a byte and "s" returns it. "2x" skips the KEY_LENGTH.
-        pair_formats = []  # type: List[str]
+        pair_formats = []  # type: list[str]
         entry_formats = []
         prefix_formats = []
         tail_formats = []
-        expected_tails = []  # type: List[Any]
-        self.block_counts = []  # type: List[int]
+        expected_tails = []  # type: list[t.Any]
+        self.block_counts = []  # type: list[int]
         for tail, field in zip(tails, self.fields):
             value_type, block_count = RECORD.unpack_from(tail, len(field))
             if value_type > UNSIGNED or block_count == 0:
@@ -105,7 +105,7 @@ class Layout(object):
 
 
 def _struct_of(formats):
-    # type: (List[str]) -> struct.Struct
+    # type: (list[str]) -> struct.Struct
     return struct.Struct(">" + "".join(formats))
 
 
@@ -115,19 +115,19 @@ class Parser(object):
     def __init__(self):
         # type: () -> None
         # Both are keyed by the length of the prefix, and by the first tail or by all tails.
-        self._latest_by_first_tail = {}  # type: Dict[Tuple[int, bytes], Layout]
-        self._layout_by_tails = {}  # type: Dict[Tuple[int, Tuple[bytes, ...]], Layout]
+        self._latest_by_first_tail = {}  # type: dict[tuple[int, bytes], Layout]
+        self._layout_by_tails = {}  # type: dict[tuple[int, tuple[bytes, ...]], Layout]
         self._remembered_keys = 0
         self._last_key = (b"", b"")  # its prefix and field
 
     def parse(self, data):
-        # type: (bytes) -> Tuple[List[Tuple[int, bytes, Layout]], int]
+        # type: (bytes) -> tuple[list[tuple[int, bytes, Layout]], int]
         """Return position, prefix and layout of each series in a piece, and the bytes that they take.
 
         The next piece must begin after those bytes. A series can be split, so that it is returned several times in a
         row, also as the last of one piece and the first of the next. Raises ValueError.
         """
-        series = []  # type: List[Tuple[int, bytes, Layout]]
+        series = []  # type: list[tuple[int, bytes, Layout]]
         size = len(data)
         position = 0
         last_prefix, last_field = self._last_key
@@ -164,7 +164,7 @@ class Parser(object):
         return series, position
 
     def _learn_layout(self, data, position, prefix):
-        # type: (bytes, int, bytes) -> Optional[Layout]
+        # type: (bytes, int, bytes) -> t.Optional[Layout]
         """Read a series key by key, and return its layout. Return None to leave the series for the next piece."""
         tails, is_cut_off = _read_tails(data, position, prefix)
         # A series that begins its piece and still does not end in it is split instead.
@@ -183,9 +183,9 @@ class Parser(object):
 
 
 def _read_tails(data, position, prefix):
-    # type: (bytes, int, bytes) -> Tuple[List[bytes], bool]
+    # type: (bytes, int, bytes) -> tuple[list[bytes], bool]
     """Return the tails of the complete keys of a series, and whether the data ends where the series may continue."""
-    tails = []  # type: List[bytes]
+    tails = []  # type: list[bytes]
     size = len(data)
     while True:
         key_start = position + KEY_LENGTH_BYTES

@@ -23,11 +23,11 @@ import json
 import os
 import stat
 
+from ... import _annotations as t  # noqa: F401
 from ..._evidence import Remark
 from ..._host import procfs
 from ..._host.paths import list_dir, path_text, unless_removed
 from ..._runtime.current import runtime
-from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from . import column, keys, series_file, tsm_file, wal
 from .errors import Damaged, parsing
@@ -36,7 +36,7 @@ from .shard import INDEX_DIRECTORY, names
 TYPE_NAMES = ("float", "integer", "boolean", "string", "unsigned")
 """In the numbering of TSM files."""
 TSI_SUFFIX = ".tsi"
-_OPEN = set()  # type: Set[str]
+_OPEN = set()  # type: set[str]
 """The files that unopened() has ever seen open."""
 
 
@@ -47,7 +47,7 @@ def is_internal(shard):
 
 
 def examine(source, whole, state=None, step=tsm_file.unobserved):
-    # type: (tsm_file.TsmFile, bool, Optional[Dict[str, Any]], Callable[[int], None]) -> Dict[str, Any]
+    # type: (tsm_file.TsmFile, bool, t.Optional[dict[str, t.Any]], t.Callable[[int], None]) -> dict[str, t.Any]
     """Check a TSM file and return its manifest entry. Unless whole, the blocks are not read. Raises Damaged."""
     if not source.status.st_mode & stat.S_IRUSR:
         raise Damaged(source.path, "its owner may not read it", kind="unreadable")
@@ -63,13 +63,13 @@ def examine(source, whole, state=None, step=tsm_file.unobserved):
 
 
 def examine_path(path, whole):
-    # type: (str, bool) -> Dict[str, Any]
+    # type: (str, bool) -> dict[str, t.Any]
     with contextlib.closing(tsm_file.TsmFile(path)) as source:
         return examine(source, whole)
 
 
 def check_size(path, expected):
-    # type: (str, Dict[str, Any]) -> None
+    # type: (str, dict[str, t.Any]) -> None
     """Check a file of a snapshot against its manifest entry. Raises Damaged."""
     if not os.path.isfile(path) or os.path.getsize(path) != expected["size"]:
         raise Damaged(path, "it is missing from the snapshot, or its size has changed", kind="size")
@@ -88,12 +88,12 @@ def check_index(shard_dir):
 
 
 def _partitions(directory):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     return [os.path.join(directory, name) for name in list_dir(directory) if name.isdigit()]
 
 
 def _listed_files(manifest_path):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the names in the manifest of a tsi1 partition; none if there is no manifest. Raises Damaged."""
     with unless_removed(), io.open(manifest_path, encoding="utf-8") as stream, parsing(manifest_path):
         manifest = json.load(stream)
@@ -126,14 +126,14 @@ def _check_marks(path, header, trailer):
 
 
 def type_conflicts(shard, suspects):
-    # type: (Any, Set[Tuple[bytes, bytes]]) -> List[str]
+    # type: (t.Any, set[tuple[bytes, bytes]]) -> list[str]
     """Return a sentence for each suspect, a measurement and a field, that a shard stores in two types.
 
     A server that has to rebuild the field index does not open such a shard.
     """
     if not suspects:
         return []
-    first_keys = {suspect: {} for suspect in suspects}  # type: Dict[Tuple[bytes, bytes], Dict[int, bytes]]
+    first_keys = {suspect: {} for suspect in suspects}  # type: dict[tuple[bytes, bytes], dict[int, bytes]]
     for key, parts in shard.columns():
         series, _separator, field = key.partition(keys.SEPARATOR)
         key_by_type = first_keys.get((keys.measurement_of(series), field))
@@ -151,7 +151,7 @@ def type_conflicts(shard, suspects):
 
 
 def _describe_conflict(key_by_type):
-    # type: (Dict[int, bytes]) -> str
+    # type: (dict[int, bytes]) -> str
     examples = []
     for value_type, key in sorted(key_by_type.items()):
         examples.append("{0} is {1}".format(keys.describe(key), TYPE_NAMES[value_type]))
@@ -159,7 +159,7 @@ def _describe_conflict(key_by_type):
 
 
 def unopened(shard_dir):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the TSM files of a shard that neither a server nor any process of the shard's owner has open."""
     paths = {os.path.realpath(os.path.join(shard_dir, name)) for name in names(shard_dir, tsm_file.SUFFIX)}
     # The search is slow, so it is repeated only for a file that no earlier search has seen.
@@ -170,7 +170,7 @@ def unopened(shard_dir):
 
 
 def _possible_readers(shard_dir):
-    # type: (str) -> Set[int]
+    # type: (str) -> set[int]
     pids = {process["pid"] for process in runtime().processes("influxd")}  # root serves the files of any owner
     pids.update(procfs.of_user(os.stat(shard_dir).st_uid))
     pids.discard(os.getpid())
@@ -178,7 +178,7 @@ def _possible_readers(shard_dir):
 
 
 def removed_while_open(dirs):
-    # type: (Dict[str, str]) -> List[Remark]
+    # type: (dict[str, str]) -> list[Remark]
     """Return a remark for each data file that was deleted under a running server."""
     sentence = "{0} was deleted while the server has it open, and a restart loses it"
     paths = [path_text(path) for path in _removed_files(dirs)]
@@ -186,7 +186,7 @@ def removed_while_open(dirs):
 
 
 def shards_with_removed_files(dirs):
-    # type: (Dict[str, str]) -> List[str]
+    # type: (dict[str, str]) -> list[str]
     """Return DATABASE/POLICY/ID of each shard whose TSM files or WAL segments were deleted under a running server."""
     shards = set()
     for path in _removed_files(dirs):
@@ -197,14 +197,14 @@ def shards_with_removed_files(dirs):
 
 
 def _removed_files(dirs):
-    # type: (Dict[str, str]) -> List[str]
+    # type: (dict[str, str]) -> list[str]
     """Return the data files that a server still has open although they are gone from disk.
 
     The server itself closes a file before it removes it.
     """
     roots = tuple(os.path.realpath(dirs[part]) + os.sep for part in ("data", "wal"))
     suffixes = (tsm_file.SUFFIX, TSI_SUFFIX, wal.SUFFIX)
-    data_files = []  # type: List[str]
+    data_files = []  # type: list[str]
     for paths in _open_files_by_server():
         data_files += [path for path in paths if path.startswith(roots) and path.endswith(suffixes)]
     return [path for path in sorted(data_files) if not os.path.exists(path)]
@@ -217,7 +217,7 @@ def sees_open_files():
 
 
 def _open_files_by_server():
-    # type: () -> List[List[str]]
+    # type: () -> list[list[str]]
     listings = []
     for process in runtime().processes("influxd"):
         try:

@@ -12,8 +12,6 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ..._typing import List, Tuple  # noqa: F401
-
 SEPARATOR = b"#!~#"
 UNESCAPED_COMMA = re.compile(br"(?<!\\),")
 UNESCAPED_EQUALS = re.compile(br"(?<!\\)=")
@@ -21,7 +19,7 @@ PLAIN_VALUE = re.compile(br"=[0-9A-Za-z_.:/-]+")
 
 
 def parse_series(series):
-    # type: (bytes) -> Tuple[bytes, List[Tuple[bytes, bytes]]]
+    # type: (bytes) -> tuple[bytes, list[tuple[bytes, bytes]]]
     """Return the measurement of a series key, and the name and value of each tag, all without escapes."""
     tags = []
     if b"\\" not in series:  # the usual case, which needs no regular expression
@@ -50,7 +48,7 @@ def measurement_of(series):
 
 
 def shape_of(series):
-    # type: (bytes) -> Tuple[bytes, bytes]
+    # type: (bytes) -> tuple[bytes, bytes]
     """Return what a series has in common with those that differ from it only in plain tag values, such as host names.
 
     A value keeps everything from its first other character on, because servers differ in how they treat such

@@ -25,8 +25,8 @@ import struct
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from .protobuf import BYTES, VARINT, encode, fields, values_of, without_fields
 
 MAGIC = 0x59590101  # services/snapshotter/service.go, BackupMagicHeader
@@ -47,12 +47,12 @@ FieldType = collections.namedtuple("FieldType", ["wire_type", "read"])
 Field = collections.namedtuple("Field", ["name", "wire_type", "read", "label"])
 REQUIRED, OPTIONAL, REPEATED = "required", "optional", "repeated"  # the labels
 
-_RECENTLY_DECODED = collections.deque(maxlen=2)  # type: collections.deque[Tuple[bytes, Dict[str, Any]]]
+_RECENTLY_DECODED = collections.deque(maxlen=2)  # type: collections.deque[tuple[bytes, dict[str, t.Any]]]
 """A conversion and a verification read the same two metastores many times, partly during the downtime."""
 
 
 def parse(content, name="The file"):
-    # type: (bytes, str) -> Dict[str, Any]
+    # type: (bytes, str) -> dict[str, t.Any]
     """Parse a metastore backup. name labels it in errors."""
     with _parsing(name):
         message, node_json = _split_backup(content)
@@ -61,14 +61,14 @@ def parse(content, name="The file"):
 
 
 def parse_metastore(message, name="The metastore"):
-    # type: (bytes, str) -> Dict[str, Any]
+    # type: (bytes, str) -> dict[str, t.Any]
     """Parse a bare metastore, such as meta.db. The result's node is None."""
     with _parsing(name):
         return _metastore(_decode_cached(message), None)
 
 
 def _decode_cached(message):
-    # type: (bytes) -> Dict[str, Any]
+    # type: (bytes) -> dict[str, t.Any]
     for recent_message, decoded in list(_RECENTLY_DECODED):
         if recent_message == message:
             return decoded
@@ -78,7 +78,7 @@ def _decode_cached(message):
 
 
 def load(path):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Parse a file: as a bare metastore if its name starts with meta.db, otherwise as a backup."""
     name = to_native(to_bytes(path))
     if _is_bare(path):
@@ -92,7 +92,7 @@ def _is_bare(path):
 
 
 def password_digests(path):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     """Return a digest of each user's salted hash in a file that load() has accepted.
 
     A digest shows a change, and does not help to guess the password.
@@ -141,7 +141,7 @@ def with_highest_ids(message, group_id, shard_id):
 
 
 def differing_parts(first, second):
-    # type: (bytes, bytes) -> List[str]
+    # type: (bytes, bytes) -> list[str]
     """Name the parts in which two valid bare metastores differ. The index and the nodes do not survive a restore."""
     one = parse_metastore(first)
     other = parse_metastore(second)
@@ -159,7 +159,7 @@ def same_passwords(first, second):
 
 
 def password_hashes(message):
-    # type: (bytes) -> Dict[str, str]
+    # type: (bytes) -> dict[str, str]
     """Return the hash of each user in a bare metastore. Hashes must never reach a result or a message."""
     users = [USER.read(user) for user in values_of(message, USERS_FIELD)]
     return {user["name"]: user["hash"] for user in users}
@@ -186,9 +186,9 @@ def _only_shards(database):
 
 
 def shards_of(metastore, deleted=False):
-    # type: (Dict[str, Any], bool) -> Set[Tuple[str, str, int]]
+    # type: (dict[str, t.Any], bool) -> set[tuple[str, str, int]]
     """Return (database, policy, id) of each shard; optionally also of deleted groups, which may still be on disk."""
-    shards = set()  # type: Set[Tuple[str, str, int]]
+    shards = set()  # type: set[tuple[str, str, int]]
     for database in metastore["databases"]:
         for policy in database["retention_policies"]:
             for group in policy["shard_groups"]:
@@ -198,7 +198,7 @@ def shards_of(metastore, deleted=False):
 
 
 def counts(metastore):
-    # type: (Dict[str, Any]) -> Dict[str, int]
+    # type: (dict[str, t.Any]) -> dict[str, int]
     """Count the objects of each type."""
     databases = metastore["databases"]
     policies = []
@@ -216,7 +216,7 @@ def counts(metastore):
 
 @contextlib.contextmanager
 def _parsing(name):
-    # type: (str) -> Iterator[None]
+    # type: (str) -> t.Iterator[None]
     """Report a ValueError as an invalid metastore."""
     try:
         yield
@@ -229,7 +229,7 @@ def _parsing(name):
 
 
 def _split_backup(content):
-    # type: (bytes) -> Tuple[bytes, bytes]
+    # type: (bytes) -> tuple[bytes, bytes]
     """Return the bare metastore and the node.json in a backup.
 
     It consists of magic, length, metastore, length and node.json (services/snapshotter/service.go, 0.10 to 1.8).
@@ -248,7 +248,7 @@ def _split_backup(content):
 
 
 def _parse_node(node_json):
-    # type: (bytes) -> Optional[Dict[str, Any]]
+    # type: (bytes) -> t.Optional[dict[str, t.Any]]
     """Parse the last part of a backup. From 0.12 there is no node.json, and it is null (observed with 1.3.9)."""
     problem = "its last part, node.json, is not a JSON object"
     try:
@@ -264,12 +264,12 @@ def _parse_node(node_json):
 
 
 def _metastore(decoded, node):
-    # type: (Dict[str, Any], Optional[Dict[str, Any]]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Optional[dict[str, t.Any]]) -> dict[str, t.Any]
     metastore = {
         "databases": [_database(database) for database in _by_unique_name(decoded["databases"], "databases")],
         "users": [_user(user) for user in _by_unique_name(decoded["users"], "users")],
         "node": node,
-    }  # type: Dict[str, Any]
+    }  # type: dict[str, t.Any]
     for name in ("cluster_id", "index", "max_shard_id", "max_shard_group_id", "data_nodes", "meta_nodes"):
         metastore[name] = decoded[name]
 
@@ -286,7 +286,7 @@ def _metastore(decoded, node):
 
 
 def _database(decoded):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     return {
         "name": decoded["name"],
         "default_policy": decoded["default_policy"],
@@ -296,7 +296,7 @@ def _database(decoded):
 
 
 def _policy(decoded):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     groups = [_group(group) for group in decoded["groups"]]
     subscriptions = [
         dict(subscription, destinations=sorted(subscription["destinations"]))
@@ -317,7 +317,7 @@ def _policy(decoded):
 
 
 def _group(decoded):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     # An unset time is stored as 0 (services/meta/data.go, MarshalTime).
     return dict(
         decoded,
@@ -328,7 +328,7 @@ def _group(decoded):
 
 
 def _user(decoded):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     grants = _by_unique_name(decoded["grants"], "grants")
     return {
         "name": decoded["name"],
@@ -339,7 +339,7 @@ def _user(decoded):
 
 
 def _by_unique_name(objects, plural_noun):
-    # type: (List[Dict[str, Any]], str) -> List[Dict[str, Any]]
+    # type: (list[dict[str, t.Any]], str) -> list[dict[str, t.Any]]
     """Return the objects in the order of their names. Raises ValueError if two have the same."""
     ordered = sorted(objects, key=lambda named: named["name"])
     for named, following in zip(ordered, ordered[1:]):
@@ -349,7 +349,7 @@ def _by_unique_name(objects, plural_noun):
 
 
 def _check_ids(plural_noun, ids, highest):
-    # type: (str, List[int], int) -> None
+    # type: (str, list[int], int) -> None
     """Raise ValueError unless ids are unique and at most the stored maximum."""
     if len(set(ids)) != len(ids):
         raise ValueError("it has two {0} with the same id".format(plural_noun))
@@ -362,7 +362,7 @@ def _check_ids(plural_noun, ids, highest):
 
 
 def _message_type(message_name, *rows):
-    # type: (str, *Tuple[int, str, FieldType, str]) -> FieldType
+    # type: (str, *tuple[int, str, FieldType, str]) -> FieldType
     """Return the type of a message, which is read as a dict. A row has the number, name, type and label of a field."""
     schema = []
     field_by_number = {}
@@ -372,16 +372,16 @@ def _message_type(message_name, *rows):
         field_by_number[number] = field
 
     def read(message):
-        # type: (bytes) -> Dict[str, Any]
+        # type: (bytes) -> dict[str, t.Any]
         return _decode(message, message_name, schema, field_by_number)
 
     return FieldType(BYTES, read)
 
 
 def _decode(message, message_name, schema, field_by_number):
-    # type: (bytes, str, List[Field], Dict[int, Field]) -> Dict[str, Any]
+    # type: (bytes, str, list[Field], dict[int, Field]) -> dict[str, t.Any]
     """Return the value of each field of the schema, by its name."""
-    occurrences = {field.name: [] for field in schema}  # type: Dict[str, List[Any]]
+    occurrences = {field.name: [] for field in schema}  # type: dict[str, list[t.Any]]
     for number, wire_type, value in fields(message):
         field = field_by_number.get(number)
         if field is None:
@@ -394,7 +394,7 @@ def _decode(message, message_name, schema, field_by_number):
 
 
 def _field_value(occurrences, field, message_name):
-    # type: (List[Any], Field, str) -> Any
+    # type: (list[t.Any], Field, str) -> t.Any
     """Return a list for a repeated field, and otherwise its only value, or None for an absent optional one."""
     if field.label == REPEATED:
         return occurrences

@@ -15,7 +15,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from . import column, index, keys, long_strings, wal
 from .index import RECORD_BYTES, SEPARATOR_BYTES
 from .shard import Shard
@@ -44,28 +44,28 @@ class Outline(Shard):
     """
 
     def __init__(self, dirs, path, reads_wal=True):
-        # type: (Dict[str, str], str, bool) -> None
+        # type: (dict[str, str], str, bool) -> None
         super(Outline, self).__init__(dirs, path)
         self.logged = 0
-        self.long_strings = set()  # type: Set[str]
-        self.mixed = set()  # type: Set[Tuple[bytes, bytes]]
-        self.skip = {}  # type: Dict[str, int]
-        self.excerpt = None  # type: Optional[Dict[str, Any]]
+        self.long_strings = set()  # type: set[str]
+        self.mixed = set()  # type: set[tuple[bytes, bytes]]
+        self.skip = {}  # type: dict[str, int]
+        self.excerpt = None  # type: t.Optional[dict[str, t.Any]]
         self._dirs = dirs
         self._path = path
         self._reads_wal = reads_wal
-        self._series_count = None  # type: Optional[int]
+        self._series_count = None  # type: t.Optional[int]
         # For each file, the first prefix and the position of each piece of its index that was read.
-        self._pieces_by_file = {}  # type: Dict[str, List[Tuple[bytes, int]]]
+        self._pieces_by_file = {}  # type: dict[str, list[tuple[bytes, int]]]
         # The first type that was seen, by the hash of measurement and field.
-        self._type_by_field = {}  # type: Dict[int, bytes]
+        self._type_by_field = {}  # type: dict[int, bytes]
         # The fields, each with its type, for which the WAL's outline has a key. The series of a measurement share its
         # set, so that one look-up by the hash of a series shows that neither the series nor the field is new.
-        self._logged_fields_by_measurement = {}  # type: Dict[bytes, Set[bytes]]
-        self._logged_fields_by_series = {}  # type: Dict[int, Set[bytes]]
+        self._logged_fields_by_measurement = {}  # type: dict[bytes, set[bytes]]
+        self._logged_fields_by_series = {}  # type: dict[int, set[bytes]]
 
     def count(self, by_file):
-        # type: (List[Any]) -> Tuple[int, bool]
+        # type: (list[t.Any]) -> tuple[int, bool]
         """Return the number of values, and whether it is exact. by_file: what TsmFile.check returned for each file.
 
         A count that is not exact includes overwritten and deleted values. Only a merge shows which those are, and that
@@ -91,7 +91,7 @@ class Outline(Shard):
         return values
 
     def columns(self):
-        # type: () -> Iterator[Tuple[bytes, List[Any]]]
+        # type: () -> t.Iterator[tuple[bytes, list[t.Any]]]
         """Yield the keys of the outline with their columns, in key order. A complete pass also counts the series."""
         is_complete = not self.skip and not self.excerpt
         series_count = 0
@@ -120,7 +120,7 @@ class Outline(Shard):
         return self._series_count or 0
 
     def positions(self, key):
-        # type: (bytes) -> Dict[str, int]
+        # type: (bytes) -> dict[str, int]
         """Return for each file a position in its index that precedes a key which the columns have reached."""
         position_by_file = dict(self.skip)
         for file_id, pieces in self._pieces_by_file.items():
@@ -172,7 +172,7 @@ class Outline(Shard):
             self.mixed.add((measurement, field))
 
     def _parts(self, source):
-        # type: (Any) -> Iterator[Tuple[bytes, Any]]
+        # type: (t.Any) -> t.Iterator[tuple[bytes, t.Any]]
         """Yield the first key of each series in a file, and that of each field and type of a measurement, with parts.
 
         A key with tombstones may have no value left, so it does not stand for its series or field.
@@ -183,8 +183,8 @@ class Outline(Shard):
 
         measurement = b""
         measurement_prefix = None  # how the further series of that measurement begin
-        covered_fields = set()  # type: Set[bytes]
-        covered_layouts = set()  # type: Set[index.Layout]
+        covered_fields = set()  # type: set[bytes]
+        covered_layouts = set()  # type: set[index.Layout]
         covered_series = b""  # the prefix of the last series for which a key without tombstones was yielded
         for piece, series in self._read_index(source):
             for offset, prefix, layout in series:
@@ -216,7 +216,7 @@ class Outline(Shard):
                     covered_layouts.add(layout)
 
     def _read_index(self, source):
-        # type: (Any) -> Iterator[Tuple[bytes, List[Any]]]
+        # type: (t.Any) -> t.Iterator[tuple[bytes, list[t.Any]]]
         """Yield the pieces of a file's index that the columns need, each with its series."""
         if self.excerpt:
             for piece, series, _next_position in source.series_within(self.excerpt["ranges"]):

@@ -13,7 +13,7 @@ __metaclass__ = type
 
 import struct
 
-from ..._typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from . import keys
 from .index import ENTRY, KEY_LENGTH, RECORD_BYTES
 from .tsm_file import CHUNK, FOOTER, HEADER
@@ -37,10 +37,10 @@ class Piece(object):
     """A TSM file with some keys of another, its source. Only its index is in memory."""
 
     def __init__(self, source):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self.index = bytearray()
         self._source = source
-        self._source_ranges = []  # type: List[List[int]]  # start and end of the source's bytes to copy
+        self._source_ranges = []  # type: list[list[int]]  # start and end of the source's bytes to copy
         self._blocks_end = len(HEADER)
 
     def add(self, key, record):
@@ -66,7 +66,7 @@ class Piece(object):
         return self._blocks_end + len(self.index) + FOOTER.size
 
     def content(self):
-        # type: () -> Iterator[bytes]
+        # type: () -> t.Iterator[bytes]
         """Yield the file in chunks of about CHUNK bytes."""
         pending = [HEADER]
         pending_bytes = 0
@@ -88,12 +88,12 @@ class Cutter(object):
 
     def __init__(self, shard_count):
         # type: (int) -> None
-        self._pieces_by_shard = [[] for _shard in range(shard_count)]  # type: List[List[Piece]]
-        self._source = None  # type: Any
-        self._shard_by_series = {}  # type: Dict[bytes, int]
+        self._pieces_by_shard = [[] for _shard in range(shard_count)]  # type: list[list[Piece]]
+        self._source = None  # type: t.Any
+        self._shard_by_series = {}  # type: dict[bytes, int]
 
     def add(self, source, source_keys, records):
-        # type: (Any, List[bytes], List[bytes]) -> None
+        # type: (t.Any, list[bytes], list[bytes]) -> None
         """Add keys of a file, each to the shard of its series."""
         if source is not self._source:
             self._source = source
@@ -104,10 +104,10 @@ class Cutter(object):
             open_pieces[shard].add(key, record)
 
     def add_fields(self, source):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         """Add one block for each field of each measurement in each shard."""
         current_measurement = b""
-        covered = set()  # type: Set[Tuple[int, bytes]]
+        covered = set()  # type: set[tuple[int, bytes]]
         for source_keys, records in source.batches():
             for shard, key, record in zip(self._shards_of(source_keys), source_keys, records):
                 series, _separator, field = key.partition(keys.SEPARATOR)
@@ -120,7 +120,7 @@ class Cutter(object):
                     self.add(source, [key], [_with_first_block_only(record)])
 
     def _shards_of(self, source_keys):
-        # type: (List[bytes]) -> List[int]
+        # type: (list[bytes]) -> list[int]
         """Return the number of the shard for each key."""
         shard_count = len(self._pieces_by_shard)
         if shard_count == 1:
@@ -135,7 +135,7 @@ class Cutter(object):
         return [shard_by_series[series] for series in series_of_keys]
 
     def sizes(self):
-        # type: () -> Tuple[int, int]
+        # type: () -> tuple[int, int]
         """Return the bytes of all pieces, and of their indexes."""
         total_bytes = 0
         index_bytes = 0
@@ -146,7 +146,7 @@ class Cutter(object):
         return total_bytes, index_bytes
 
     def take(self):
-        # type: () -> List[List[Piece]]
+        # type: () -> list[list[Piece]]
         """Return for each shard its pieces that have keys, and start with empty ones."""
         taken = []
         for pieces in self._pieces_by_shard:

@@ -12,7 +12,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Container, Dict, Iterator, List, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 # The wire types.
 VARINT, BYTES = 0, 2
@@ -22,7 +22,7 @@ MAX_VARINT_BYTES = 10
 
 
 def fields(message):
-    # type: (bytes) -> Iterator[Tuple[int, int, Any]]
+    # type: (bytes) -> t.Iterator[tuple[int, int, t.Any]]
     """Yield the number, wire type and value of each field of a protobuf message. A value is an integer or bytes."""
     octets = bytearray(message)
     end = len(message)
@@ -39,7 +39,7 @@ def fields(message):
 
         if wire_type == VARINT or wire_type == BYTES:  # pylint: disable=consider-using-in
             if position < end and octets[position] < 128:
-                value = octets[position]  # type: Any
+                value = octets[position]  # type: t.Any
                 position += 1
             else:
                 value, position = varint(message, position)
@@ -62,25 +62,25 @@ def fields(message):
 
 
 def values_of(message, wanted_number):
-    # type: (bytes, int) -> List[Any]
+    # type: (bytes, int) -> list[t.Any]
     """Return all values of one field."""
     return [value for number, _wire_type, value in fields(message) if number == wanted_number]
 
 
 def last_values(message):
-    # type: (bytes) -> Dict[int, Any]
+    # type: (bytes) -> dict[int, t.Any]
     """Return the last value of each field, by number."""
     return {number: value for number, _wire_type, value in fields(message)}
 
 
 def without_fields(message, numbers):
-    # type: (bytes, Container[int]) -> bytes
+    # type: (bytes, t.Container[int]) -> bytes
     """Return a message without the fields that have these numbers."""
     return b"".join(encode(number, value) for number, _wire_type, value in fields(message) if number not in numbers)
 
 
 def varint(message, position):
-    # type: (bytes, int) -> Tuple[int, int]
+    # type: (bytes, int) -> tuple[int, int]
     """Return the number at a position, and the position after it. Raises ValueError."""
     value = 0
     shift = 0
@@ -94,7 +94,7 @@ def varint(message, position):
 
 
 def encode(number, value):
-    # type: (int, Any) -> bytes
+    # type: (int, t.Any) -> bytes
     """Encode a protobuf field that holds bytes or an integer."""
     if isinstance(value, bytes):
         return encode_bytes(number, value)

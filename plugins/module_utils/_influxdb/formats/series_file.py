@@ -17,8 +17,8 @@ import os
 import re
 import struct
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.paths import list_dir, status
-from ..._typing import IO, Tuple  # noqa: F401
 
 SERIES = "_series"
 """The series file of a database, from 1.5: sparse, rebuilt from the shards if it is missing, and in no backup."""
@@ -99,7 +99,7 @@ def has_whole_insertions(path, known_length, length):
 
 
 def _skip_insertions(stream, known_length):
-    # type: (IO[bytes], int) -> Tuple[bytes, bytes]
+    # type: (t.IO[bytes], int) -> tuple[bytes, bytes]
     """Read the entries after the known ones while they add series. Return the flag that follows, and the last key."""
     stream.seek(max(known_length, HEADER_BYTES))
     flag = stream.read(1)
@@ -116,7 +116,7 @@ def _skip_insertions(stream, known_length):
 
 
 def _read_length(stream):
-    # type: (IO[bytes]) -> int
+    # type: (t.IO[bytes]) -> int
     """Read a varint of up to three bytes, which suffices for the longest key."""
     length = 0
     for shift in (0, 7, 14):

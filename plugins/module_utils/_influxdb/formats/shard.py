@@ -19,9 +19,9 @@ import contextlib
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import list_dir, matches, path_text, status, unless_removed
-from ..._typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from . import tombstones, tsm_file, wal
 from .errors import Damaged
 from .sorting import Cursor, Sorter, merged
@@ -34,7 +34,7 @@ TOMBSTONE_MEMORY = 1 << 20
 
 
 def find(data_dir):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the path DATABASE/POLICY/ID of each shard directory. An orphaned one can share its id with another."""
     paths = []
     for database in _directories(data_dir):
@@ -48,7 +48,7 @@ def find(data_dir):
 
 
 def present(data_dir):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the full paths of the shards of any format, as evidence that a directory holds data.
 
     Unlike find(), this leaves out what cannot be read, and the snapshots of a file system.
@@ -64,7 +64,7 @@ def present(data_dir):
 
 
 def _directories(parent):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     return [name for name in list_dir(parent) if os.path.isdir(os.path.join(parent, name))]
 
 
@@ -75,19 +75,19 @@ def is_tsi1(directory):
 
 
 def names(directory, suffix):
-    # type: (str, Any) -> List[str]
+    # type: (str, t.Any) -> list[str]
     """Return the files with a suffix, or one of a tuple of suffixes, in the order in which the server reads them."""
     return [name for name in list_dir(directory) if name.endswith(suffix)]
 
 
 def set_aside(directory):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the paths of the TSM files that the server renamed because it could not open them."""
     return [path_text(os.path.join(directory, name)) for name in names(directory, ".tsm.bad")]
 
 
 def storage_files(dirs, path):
-    # type: (Dict[str, str], str) -> List[Tuple[str, os.stat_result]]
+    # type: (dict[str, str], str) -> list[tuple[str, os.stat_result]]
     """Return the path and status of a shard's WAL segments, TSM files and tombstones that have content."""
     wal_dir = os.path.join(dirs["wal"], path)
     data_dir = os.path.join(dirs["data"], path)
@@ -103,12 +103,12 @@ def storage_files(dirs, path):
 
 
 def wal_bytes(dirs, path):
-    # type: (Dict[str, str], str) -> int
+    # type: (dict[str, str], str) -> int
     return sum(info.st_size for file_path, info in storage_files(dirs, path) if file_path.endswith(wal.SUFFIX))
 
 
 def index_bytes(dirs, path):
-    # type: (Dict[str, str], str) -> Optional[int]
+    # type: (dict[str, str], str) -> t.Optional[int]
     """Return the size of the indexes in a shard's TSM files, or None if a file cannot be read."""
     directory = os.path.join(dirs["data"], path)
     total = 0
@@ -129,18 +129,18 @@ class Shard(object):
     """
 
     def __init__(self, dirs, path, borrowed=None):
-        # type: (Dict[str, str], str, Optional[Dict[str, str]]) -> None
+        # type: (dict[str, str], str, t.Optional[dict[str, str]]) -> None
         """borrowed: the paths of further TSM files, by name. Their tombstones are in the shard's own directory."""
         self.data_dir = os.path.join(dirs["data"], path)
         self.wal_dir = os.path.join(dirs["wal"], path)
-        self.files = []  # type: List[tsm_file.TsmFile]
-        self.incomplete = []  # type: List[Damaged]
+        self.files = []  # type: list[tsm_file.TsmFile]
+        self.incomplete = []  # type: list[Damaged]
         self._borrowed = borrowed or {}
-        self._deleted = {}  # type: Dict[str, Sorter]  # by the name of a TSM file, the deleted ranges of each key
+        self._deleted = {}  # type: dict[str, Sorter]  # by the name of a TSM file, the deleted ranges of each key
         self._log = Sorter()  # the WAL's operations on each key
 
     def __enter__(self):
-        # type: () -> Any
+        # type: () -> t.Any
         try:
             # The WAL comes first: the server removes a segment only after its values are in a TSM file.
             self._read_wal()
@@ -151,7 +151,7 @@ class Shard(object):
         return self
 
     def __exit__(self, *_error):
-        # type: (*Any) -> None
+        # type: (*t.Any) -> None
         self._close_files()
         self._log.close()
 
@@ -212,7 +212,7 @@ class Shard(object):
         return self._log.is_empty() and all(sorter.is_empty() for sorter in self._deleted.values())
 
     def columns(self):
-        # type: () -> Iterator[Tuple[bytes, List[Any]]]
+        # type: () -> t.Iterator[tuple[bytes, list[t.Any]]]
         """Yield each key with its column (column.py), in key order."""
         streams = [self._parts(source) for source in self.files]
         if not self._log.is_empty():
@@ -221,7 +221,7 @@ class Shard(object):
         return merged(streams)
 
     def _parts(self, source):
-        # type: (tsm_file.TsmFile) -> Iterator[Tuple[bytes, Any]]
+        # type: (tsm_file.TsmFile) -> t.Iterator[tuple[bytes, t.Any]]
         """Yield each key of a TSM file with that file's part of its column."""
         if self._deleted[source.name].is_empty():  # the usual case, which saves a look-up for each key
             return ((key, (source, entries, b"")) for key, entries in source.index())

@@ -21,12 +21,12 @@ import pwd
 import stat
 import struct
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import procfs
 from ..._host.paths import free_space, list_dir, os_path, path_text, status, unreadable
 from ..._host.store import native
 from ..._runtime.current import runtime
-from ..._typing import Any, BinaryIO, Dict, List, Optional, Set, Tuple  # noqa: F401
 from . import bolt
 from .series_file import SERIES, is_compacted
 
@@ -34,7 +34,7 @@ DIRECTORY_OPTIONS = {
     "meta_dir": {"type": "path", "default": "/var/lib/influxdb/meta"},
     "data_dir": {"type": "path", "default": "/var/lib/influxdb/data"},
     "wal_dir": {"type": "path", "default": "/var/lib/influxdb/wal"},
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 """The options of the documentation fragment influxdb_directories."""
 
 FORMATS = ("tsm1", "wal_only", "b1", "bz1", "unknown")
@@ -66,7 +66,7 @@ def is_skipped_link(data_dir, path):
 
 
 def survey(params):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the result of influxdb_shard_info."""
     directories = {part: os_path(params[part + "_dir"]) for part in ("meta", "data", "wal")}
     expected_ids = owner_ids(params["user"], params["group"])
@@ -102,12 +102,12 @@ def survey(params):
 
 
 def _compacted_databases(data_dir):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     return [path_text(name) for name in list_dir(data_dir) if is_compacted(os.path.join(data_dir, name))]
 
 
 def metastore(directory):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return which metastore files exist, and the raft peers."""
     peers = _raft_peers(os.path.join(directory, "peers.json"))
     return {
@@ -118,7 +118,7 @@ def metastore(directory):
 
 
 def _raft_peers(path):
-    # type: (str) -> Optional[List[Any]]
+    # type: (str) -> t.Optional[list[t.Any]]
     """Return the peers of 0.10 or 0.11, or None if the file is not a JSON list. A standalone server may list none."""
     if not os.path.exists(path):
         return []
@@ -131,14 +131,14 @@ def _raft_peers(path):
 
 
 def detached_shards(pid, trees, proc="/proc"):
-    # type: (Optional[int], List[Tree], str) -> List[str]
+    # type: (t.Optional[int], list[Tree], str) -> list[str]
     """Return the shard directories that a process has open and a restart would not find; none without a process.
 
     Such a directory was removed, moved or mounted over, or is no longer configured.
     """
     if not pid:
         return []
-    scanned = set()  # type: Set[str]
+    scanned = set()  # type: set[str]
     for tree in trees:
         scanned.update(os.path.realpath(os.path.join(tree.path, path)) for path, _is_directory in tree.shard_entries)
     # Being below one of these covers shards that were created after the scan.
@@ -158,7 +158,7 @@ def detached_shards(pid, trees, proc="/proc"):
 
 
 def owner_ids(user, group):
-    # type: (Optional[str], Optional[str]) -> Tuple[Optional[int], Optional[int]]
+    # type: (t.Optional[str], t.Optional[str]) -> tuple[t.Optional[int], t.Optional[int]]
     """Return the expected uid and gid. None accepts any."""
     uid = None
     gid = None
@@ -188,19 +188,19 @@ class Tree(object):
     """
 
     def __init__(self, path, expected_ids, followed_depths):
-        # type: (str, Tuple[Optional[int], Optional[int]], Tuple[int, ...]) -> None
+        # type: (str, tuple[t.Optional[int], t.Optional[int]], tuple[int, ...]) -> None
         """expected_ids: a result of owner_ids(). followed_depths: where symbolic links are followed."""
         self.path = path
         self.bytes = 0
-        self.shard_entries = []  # type: List[Tuple[str, bool]]
-        self.shard_bytes = {}  # type: Dict[str, int]
-        self.shard_suffixes = {}  # type: Dict[str, Set[str]]
-        self.tsi1_shards = set()  # type: Set[str]
-        self.series_files = []  # type: List[str]
+        self.shard_entries = []  # type: list[tuple[str, bool]]
+        self.shard_bytes = {}  # type: dict[str, int]
+        self.shard_suffixes = {}  # type: dict[str, set[str]]
+        self.tsi1_shards = set()  # type: set[str]
+        self.series_files = []  # type: list[str]
         self._uid, self._gid = expected_ids
         self._followed_depths = followed_depths
         self._foreign_count = 0
-        self._first_foreign = None  # type: Optional[str]
+        self._first_foreign = None  # type: t.Optional[str]
         self._status = status(path, True)
         if self._status:
             self._check_owner(path, self._status)
@@ -208,7 +208,7 @@ class Tree(object):
                 self._walk(path, ())
 
     def _walk(self, directory, parent_parts):
-        # type: (str, Tuple[str, ...]) -> None
+        # type: (str, tuple[str, ...]) -> None
         """Scan a directory. parent_parts: the names that lead to it from the top."""
         for name in list_dir(directory):
             path = os.path.join(directory, name)
@@ -235,7 +235,7 @@ class Tree(object):
                 self._first_foreign = path
 
     def _add_entry(self, parts, info, is_directory):
-        # type: (Tuple[str, ...], os.stat_result, bool) -> None
+        # type: (tuple[str, ...], os.stat_result, bool) -> None
         """Add a file or directory to the results."""
         depth = len(parts)
         if depth >= POLICY_DEPTH and parts[1] == SERIES:
@@ -258,7 +258,7 @@ class Tree(object):
             self.shard_suffixes.setdefault(shard, set()).add(suffix)
 
     def owner(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the owner and mode of the directory, and its entries with unexpected owners. None means unknown."""
         owner = {
             "path": path_text(self.path),
@@ -268,7 +268,7 @@ class Tree(object):
             "mode": None,
             "foreign": None,
             "first_foreign": None,
-        }  # type: Dict[str, Any]
+        }  # type: dict[str, t.Any]
         if self._status:
             owner["user"] = procfs.user_name(self._status.st_uid)
             owner["group"] = procfs.group_name(self._status.st_gid)
@@ -281,15 +281,15 @@ class Tree(object):
 
 
 def subdirectories(path):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the names of the databases in a data directory, or of the policies in a database."""
     return [name for name in list_dir(path) if name != SERIES and os.path.isdir(os.path.join(path, name))]
 
 
 def find_shards(data, wal):
-    # type: (Tree, Tree) -> Tuple[List[Dict[str, Any]], List[str]]
+    # type: (Tree, Tree) -> tuple[list[dict[str, t.Any]], list[str]]
     """Return the shards in the order of their ids, and other paths at their depth, such as leftovers of influx_tsm."""
-    shards = []  # type: List[Dict[str, Any]]
+    shards = []  # type: list[dict[str, t.Any]]
     other_paths = []
     for path, is_directory in data.shard_entries:
         database, policy, name = path.split(os.sep)
@@ -299,7 +299,7 @@ def find_shards(data, wal):
             continue
         if is_directory:
             shard_format = _directory_format(data, wal, path)
-            index = "tsi1" if path in data.tsi1_shards else "inmem"  # type: Optional[str]
+            index = "tsi1" if path in data.tsi1_shards else "inmem"  # type: t.Optional[str]
         else:
             shard_format = file_format(full_path)
             index = None
@@ -338,7 +338,7 @@ def file_format(path):
 
 
 def bolt_format(stream):
-    # type: (BinaryIO) -> str
+    # type: (t.BinaryIO) -> str
     """Return the format that the key "format" of the bucket "meta" names. Without that bucket or key it is b1."""
     meta = bolt.newest_meta(stream)
     root_page = bolt.read_page(stream, meta.page_size, meta.root_page)

@@ -19,11 +19,9 @@ __metaclass__ = type
 
 import struct
 
-from ..._typing import Tuple  # noqa: F401
-
 
 def _parse_tag(tag):
-    # type: (int) -> Tuple[int, int, int]
+    # type: (int) -> tuple[int, int, int]
     """Return the kind of an element, its length, and for kind 1 the high bits of its distance."""
     kind = tag & 3
     if kind == 1:
@@ -37,7 +35,7 @@ TAGS = [_parse_tag(tag) for tag in range(256)]
 
 
 def varint(data, position):
-    # type: (bytearray, int) -> Tuple[int, int]
+    # type: (bytearray, int) -> tuple[int, int]
     """Return the unsigned varint at a position, and the position after it.
 
     Each byte holds seven bits, the lowest first. The last byte is the one below 128.

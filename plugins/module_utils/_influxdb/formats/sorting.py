@@ -14,8 +14,8 @@ import operator
 import struct
 import tempfile
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import IO, Any, Dict, Iterable, Iterator, List, Sequence, Tuple  # noqa: F401
 
 MEMORY = 8 << 20
 KEY_OVERHEAD = 200
@@ -30,7 +30,7 @@ _KEY = operator.itemgetter(0)
 
 
 def merged(streams):
-    # type: (Sequence[Iterable[Tuple[bytes, Any]]]) -> Iterator[Tuple[bytes, List[Any]]]
+    # type: (t.Sequence[t.Iterable[tuple[bytes, t.Any]]]) -> t.Iterator[tuple[bytes, list[t.Any]]]
     """Merge sorted streams. Each key comes once, with its values in the order of the streams."""
     if len(streams) == 1:
         return ((key, [value]) for key, value in streams[0])
@@ -41,7 +41,7 @@ def merged(streams):
 
 
 def _ranked(stream, rank):
-    # type: (Iterable[Tuple[bytes, Any]], int) -> Iterator[Tuple[bytes, int, Any]]
+    # type: (t.Iterable[tuple[bytes, t.Any]], int) -> t.Iterator[tuple[bytes, int, t.Any]]
     return ((key, rank, value) for key, value in stream)
 
 
@@ -49,12 +49,12 @@ class Cursor(object):
     """Looks up ascending keys in a sorted stream."""
 
     def __init__(self, stream):
-        # type: (Iterable[Tuple[bytes, Any]]) -> None
+        # type: (t.Iterable[tuple[bytes, t.Any]]) -> None
         self._stream = iter(stream)
         self._current = next(self._stream, None)
 
     def get(self, key, default):
-        # type: (bytes, Any) -> Any
+        # type: (bytes, t.Any) -> t.Any
         """Return the value of a key, or the default. Smaller keys cannot be found afterwards."""
         while self._current is not None:
             current_key, value = self._current
@@ -71,8 +71,8 @@ class Sorter(object):
         # type: (int) -> None
         self._memory_limit = memory
         self._memory_used = 0
-        self._items = {}  # type: Dict[bytes, bytearray]
-        self._runs = []  # type: List[IO[bytes]]
+        self._items = {}  # type: dict[bytes, bytearray]
+        self._runs = []  # type: list[t.IO[bytes]]
 
     def add(self, key, data):
         # type: (bytes, bytes) -> None
@@ -90,7 +90,7 @@ class Sorter(object):
         return not self._items and not self._runs
 
     def items(self):
-        # type: () -> Iterator[Tuple[bytes, bytes]]
+        # type: () -> t.Iterator[tuple[bytes, bytes]]
         """Iterate in key order. Only one iteration may be in progress at a time."""
         streams = [_read_run(run) for run in self._runs]
         streams.append(self._in_memory())
@@ -105,7 +105,7 @@ class Sorter(object):
         self._runs = []
 
     def _in_memory(self):
-        # type: () -> Iterator[Tuple[bytes, bytes]]
+        # type: () -> t.Iterator[tuple[bytes, bytes]]
         return ((key, bytes(self._items[key])) for key in sorted(self._items))
 
     def _spill(self):
@@ -123,7 +123,7 @@ class Sorter(object):
 
 
 def _new_run():
-    # type: () -> IO[bytes]
+    # type: () -> t.IO[bytes]
     """Open an anonymous file in SPILL_DIRECTORY, or else in Python's temporary directory."""
     causes = []
     for directory in (SPILL_DIRECTORY, None):
@@ -137,13 +137,13 @@ def _new_run():
 
 
 def _write_run(run, items):
-    # type: (IO[bytes], Iterable[Tuple[bytes, bytes]]) -> None
+    # type: (t.IO[bytes], t.Iterable[tuple[bytes, bytes]]) -> None
     for key, data in items:
         run.write(LENGTHS.pack(len(key), len(data)) + key + data)
 
 
 def _read_run(run):
-    # type: (IO[bytes]) -> Iterator[Tuple[bytes, bytes]]
+    # type: (t.IO[bytes]) -> t.Iterator[tuple[bytes, bytes]]
     run.seek(0)
     while True:
         header = run.read(LENGTHS.size)

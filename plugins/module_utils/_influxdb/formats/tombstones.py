@@ -16,7 +16,7 @@ import io
 import struct
 import zlib
 
-from ..._typing import IO, Iterable, Iterator, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from .errors import parsing
 
 SUFFIX = ".tombstone"
@@ -36,7 +36,7 @@ GZIP_WBITS = 16 + zlib.MAX_WBITS
 
 
 def read(path):
-    # type: (str) -> Iterator[Tuple[bytes, bytes]]
+    # type: (str) -> t.Iterator[tuple[bytes, bytes]]
     """Yield each key with a packed RANGE, in the order of deletion. Raises Damaged."""
     with io.open(path, "rb") as stream, parsing(path):
         header = stream.read(len(PLAIN))
@@ -51,7 +51,7 @@ def read(path):
 
 
 def _chunks(stream):
-    # type: (IO[bytes]) -> Iterator[bytes]
+    # type: (t.IO[bytes]) -> t.Iterator[bytes]
     while True:
         chunk = stream.read(CHUNK)
         if not chunk:
@@ -60,7 +60,7 @@ def _chunks(stream):
 
 
 def _lines(stream):
-    # type: (IO[bytes]) -> Iterator[Tuple[bytes, bytes]]
+    # type: (t.IO[bytes]) -> t.Iterator[tuple[bytes, bytes]]
     """Yield the keys and ranges of a file in the first format."""
     stream.seek(0)
     while True:
@@ -74,7 +74,7 @@ def _lines(stream):
 
 
 def _gunzipped(chunks):
-    # type: (Iterable[bytes]) -> Iterator[bytes]
+    # type: (t.Iterable[bytes]) -> t.Iterator[bytes]
     """Decompress concatenated gzip members. The gzip module of Python 2.7 does not notice every truncation."""
     member = None
     for chunk in chunks:
@@ -92,7 +92,7 @@ def _gunzipped(chunks):
 
 
 def _records(chunks):
-    # type: (Iterable[bytes]) -> Iterator[Tuple[bytes, bytes]]
+    # type: (t.Iterable[bytes]) -> t.Iterator[tuple[bytes, bytes]]
     """Yield the key and the packed RANGE of each record. A record may span chunks."""
     unparsed = b""
     for chunk in chunks:

@@ -28,7 +28,7 @@ import os
 import struct
 import zlib
 
-from ..._typing import IO, Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from . import encoding, long_strings
 from .errors import MALFORMED, Damaged, parsing
 from .excerpt import ExcerptBuilder
@@ -58,7 +58,7 @@ def generation(name):
 
 
 def chunks(stream):
-    # type: (IO[bytes]) -> Iterator[bytes]
+    # type: (t.IO[bytes]) -> t.Iterator[bytes]
     """Yield the rest of any file, CHUNK bytes at a time."""
     while True:
         chunk = stream.read(CHUNK)
@@ -105,7 +105,7 @@ class TsmFile(object):
         return self._index_end - self._index_start
 
     def series(self, position=0):
-        # type: (int) -> Iterator[Tuple[bytes, List[Any], int]]
+        # type: (int) -> t.Iterator[tuple[bytes, list[t.Any], int]]
         """Yield the index in pieces, from a position in it on.
 
         With each piece come its series, as index.Parser returns them, and the position in the index after those.
@@ -135,7 +135,7 @@ class TsmFile(object):
         )
 
     def series_within(self, ranges):
-        # type: (List[List[int]]) -> Iterator[Tuple[bytes, List[Any], int]]
+        # type: (list[list[int]]) -> t.Iterator[tuple[bytes, list[t.Any], int]]
         """Like series(), but only the pieces that cover some ascending ranges. Each range begins with a series."""
         position = 0
         for start, end in ranges:
@@ -148,16 +148,16 @@ class TsmFile(object):
                     break
 
     def batches(self):
-        # type: () -> Iterator[Tuple[List[bytes], List[bytes]]]
+        # type: () -> t.Iterator[tuple[list[bytes], list[bytes]]]
         """Yield two lists for each piece of the index: its keys, and for each key its RECORD with its entries."""
         for piece, series, _position in self.series():
-            alternating = []  # type: List[bytes]
+            alternating = []  # type: list[bytes]
             for offset, _prefix, layout in series:
                 alternating += layout.pairs.unpack_from(piece, offset)
             yield alternating[0::2], alternating[1::2]
 
     def index(self):
-        # type: () -> Iterator[Tuple[bytes, bytes]]
+        # type: () -> t.Iterator[tuple[bytes, bytes]]
         """Yield each key with its packed ENTRY records."""
         for keys, records in self.batches():
             for key, record in zip(keys, records):
@@ -183,7 +183,7 @@ class TsmFile(object):
         return bytearray(content)
 
     def check(self, state=None, step=unobserved):
-        # type: (Optional[Dict[str, Any]], Callable[[int], None]) -> Optional[int]
+        # type: (t.Optional[dict[str, t.Any]], t.Callable[[int], None]) -> t.Optional[int]
         """Check every block, and return the number of values.
 
         Return None if blocks of one key overlap in time, so that they may hold duplicates. The blocks are also added to
@@ -193,13 +193,13 @@ class TsmFile(object):
             state = {}
         excerpt = ExcerptBuilder(self.index_bytes(), state.setdefault("excerpt", {}))
         for piece, series, position in self.series(state.get("position", 0)):
-            entries_by_key = []  # type: List[bytes]
+            entries_by_key = []  # type: list[bytes]
             for offset, _prefix, layout in series:
                 entries_by_key += layout.entries.unpack_from(piece, offset)
             entries = b"".join(entries_by_key)
             offsets, sizes = _offsets_and_sizes(entries)
 
-            long_blocks = set()  # type: Set[int]
+            long_blocks = set()  # type: set[int]
             values = state.get("values", 0) + self._check_blocks(offsets, sizes, state, long_blocks)
             has_overlap = state.get("overlaps") or _has_overlap(entries_by_key, entries)
             if long_blocks:
@@ -211,7 +211,7 @@ class TsmFile(object):
         return None if state["overlaps"] else state["values"]
 
     def _check_blocks(self, offsets, sizes, state, long_blocks):
-        # type: (Tuple[int, ...], Tuple[int, ...], Dict[str, Any], Set[int]) -> int
+        # type: (tuple[int, ...], tuple[int, ...], dict[str, t.Any], set[int]) -> int
         """Check some blocks, add them to the state's digest, and return their number of values.
 
         long_blocks collects the offsets of those that may hold a long string.
@@ -238,7 +238,7 @@ class TsmFile(object):
         return values
 
     def digest(self, whole, state=None, step=unobserved):
-        # type: (bool, Optional[Dict[str, Any]], Callable[[int], None]) -> int
+        # type: (bool, t.Optional[dict[str, t.Any]], t.Callable[[int], None]) -> int
         """Return the CRC-32 of the whole file, or only of what follows the blocks."""
         if state is None:
             state = {}
@@ -256,7 +256,7 @@ class TsmFile(object):
 
 
 def _fields_of_blocks(piece, series, block_offsets):
-    # type: (bytes, List[Any], Set[int]) -> Set[str]
+    # type: (bytes, list[t.Any], set[int]) -> set[str]
     """Return the names of the fields in a piece of the index that have a block at one of some offsets."""
     names = set()
     for position, _prefix, layout in series:
@@ -272,7 +272,7 @@ def _fields_of_blocks(piece, series, block_offsets):
 
 
 def _offsets_and_sizes(entries):
-    # type: (bytes) -> Tuple[Tuple[int, ...], Tuple[int, ...]]
+    # type: (bytes) -> tuple[tuple[int, ...], tuple[int, ...]]
     """Return the offset of each ENTRY, and the size of each."""
     entry_count = len(entries) // ENTRY.size
     alternating = struct.Struct(">" + "16xQI" * entry_count).unpack(entries)
@@ -280,7 +280,7 @@ def _offsets_and_sizes(entries):
 
 
 def _adjacent_runs(offsets, sizes):
-    # type: (Tuple[int, ...], Tuple[int, ...]) -> List[Tuple[int, int]]
+    # type: (tuple[int, ...], tuple[int, ...]) -> list[tuple[int, int]]
     """Group blocks into runs that one read of about a CHUNK covers. Return the bounds of each run's slice."""
     block_ends = tuple(map(operator.add, offsets, sizes))
     if block_ends[:-1] == offsets[1:]:  # as usual, each block follows the one before
@@ -293,7 +293,7 @@ def _adjacent_runs(offsets, sizes):
 
 
 def _split_blocks(data, sizes):
-    # type: (bytes, Tuple[int, ...]) -> Tuple[Tuple[int, ...], Tuple[bytes, ...]]
+    # type: (bytes, tuple[int, ...]) -> tuple[tuple[int, ...], tuple[bytes, ...]]
     """Return the stored checksum of each of some adjacent blocks, and the content of each."""
     format_by_size = {size: "{0}{1}s".format(CRC_TYPE, size - CHECKSUM.size) for size in set(sizes)}
     formats = [format_by_size[size] for size in sizes]
@@ -302,7 +302,7 @@ def _split_blocks(data, sizes):
 
 
 def _has_overlap(entries_by_key, entries):
-    # type: (List[bytes], bytes) -> bool
+    # type: (list[bytes], bytes) -> bool
     """Return whether a block begins before the previous one of its key has ended. entries: those of all keys."""
     if len(entries) == len(entries_by_key) * ENTRY.size:  # each key has one block
         return False
@@ -319,7 +319,7 @@ def _has_overlap(entries_by_key, entries):
 
 
 def _extend_digest(state, data, offset):
-    # type: (Dict[str, Any], bytes, int) -> None
+    # type: (dict[str, t.Any], bytes, int) -> None
     """Add the part of some bytes, read from an offset, that continues the digest. Bytes after a gap add nothing."""
     already_digested = state.get("digested", len(HEADER)) - offset
     if 0 <= already_digested < len(data):

@@ -20,7 +20,7 @@ import io
 import os
 import struct
 
-from ..._typing import IO, Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from .errors import MALFORMED, Damaged
 from .snappy import decompress
 from .tombstones import ALL_TIME, RANGE
@@ -51,7 +51,7 @@ DELETION = HEADER.pack(0, 0)
 
 
 def entries(stream, offset=0):
-    # type: (IO[bytes], int) -> Iterator[Tuple[int, bytes, int]]
+    # type: (t.IO[bytes], int) -> t.Iterator[tuple[int, bytes, int]]
     """Yield type, compressed content and end offset of each complete entry from an offset on."""
     size = os.fstat(stream.fileno()).st_size
     stream.seek(offset)
@@ -66,7 +66,7 @@ def entries(stream, offset=0):
 
 
 def read(path, add, after=0):
-    # type: (str, Callable[[bytes, bytes], None], int) -> Optional[int]
+    # type: (str, t.Callable[[bytes, bytes], None], int) -> t.Optional[int]
     """Call add(key, operation) for the entries that end after an offset.
 
     Return the offset of an incomplete last entry, or None. Raises Damaged for a malformed entry.
@@ -87,7 +87,7 @@ def read(path, add, after=0):
 
 
 def _parse_write(data, add):
-    # type: (bytes, Callable[[bytes, bytes], None]) -> None
+    # type: (bytes, t.Callable[[bytes, bytes], None]) -> None
     """Split an entry that has for each key a TYPE_AND_KEY_LENGTH, the key, a COUNT and the points."""
     size = len(data)
     position = 0
@@ -114,14 +114,14 @@ def _parse_write(data, add):
 
 
 def _parse_delete_keys(data, add):
-    # type: (bytes, Callable[[bytes, bytes], None]) -> None
+    # type: (bytes, t.Callable[[bytes, bytes], None]) -> None
     """Split an entry that has one key per line."""
     for key in data.split(b"\n"):
         add(key, DELETION + ALL_TIME)
 
 
 def _parse_delete_range(data, add):
-    # type: (bytes, Callable[[bytes, bytes], None]) -> None
+    # type: (bytes, t.Callable[[bytes, bytes], None]) -> None
     """Split an entry that has a RANGE, and then each key after its length."""
     operation = DELETION + data[: RANGE.size]
     position = RANGE.size
@@ -136,7 +136,7 @@ PARSERS = {WRITE: _parse_write, DELETE_KEYS: _parse_delete_keys, DELETE_RANGE: _
 
 
 def operations(log):
-    # type: (bytes) -> Iterator[Tuple[List[Any], Any]]
+    # type: (bytes) -> t.Iterator[tuple[list[t.Any], t.Any]]
     """Yield (points, None) for each write in the log of a key, and ([], (first, last)) for each delete."""
     position = 0
     while position < len(log):
@@ -194,9 +194,9 @@ def last_type(log):
 
 
 def replay(log):
-    # type: (bytes) -> Dict[int, Any]
+    # type: (bytes) -> dict[int, t.Any]
     """Return the values by timestamp that the log of a key leaves in the server's cache."""
-    values = {}  # type: Dict[int, Any]
+    values = {}  # type: dict[int, t.Any]
     for points, deleted in operations(log):
         values.update(points)
         if deleted:

@@ -16,6 +16,7 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import files
 from ..._packages import staging
@@ -23,7 +24,6 @@ from ..._packages.archive import installation, tar_file
 from ..._packages.archive.manager import ArchiveManager, copy_attributes
 from ..._packages.conffiles import read_bytes
 from ..._packages.package_manager import DISPENSABLE
-from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from .service_files import make_parent
 
 SERVER = "influxd"
@@ -31,12 +31,12 @@ PLACEHOLDER = b"#!/bin/sh\necho 'A join is unfinished. Run it again, or run dbfl
 
 
 def is_archive(package):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     return bool(package["path"].endswith(tar_file.SUFFIX))
 
 
 def describe(binary, package, run):
-    # type: (str, str, Callable[..., Any]) -> Dict[str, Any]
+    # type: (str, str, t.Callable[..., t.Any]) -> dict[str, t.Any]
     """Return the binaries to replace, and the other files and directories of the server's package.
 
     package is "" if the server was installed from an archive. Fail unless binary is the installed influxd.
@@ -64,7 +64,7 @@ def describe(binary, package, run):
 
 
 def _packaged_paths(package, run):
-    # type: (str, Callable[..., Any]) -> List[str]
+    # type: (str, t.Callable[..., t.Any]) -> list[str]
     """Return the files and directories of an installed deb or rpm, without the dispensable ones."""
     package_format, _wanted = staging.wanted_here(package, "", run=run)
     return [path for _packed, path in package_format.files(package) if not path.startswith(DISPENSABLE)]
@@ -79,7 +79,7 @@ class Binaries(object):
     """Adds removal and first installation to ArchiveManager. binaries: as describe() returns them."""
 
     def __init__(self, binaries, backup, run):
-        # type: (Dict[str, Any], str, Callable[..., Any]) -> None
+        # type: (dict[str, t.Any], str, t.Callable[..., t.Any]) -> None
         self._binaries = binaries
         self._paths = {name: binary["path"] for name, binary in binaries.items()}
         self._manager = ArchiveManager(self._paths[SERVER], backup, run)
@@ -114,7 +114,7 @@ def _is_placeholder(path):
 
 
 def _write_placeholder(binary):
-    # type: (Dict[str, Any]) -> None
+    # type: (dict[str, t.Any]) -> None
     """Put a placeholder at a binary's path, with the attributes of the file there, or else with the recorded ones."""
     path = binary["path"]
     new = path + files.NEW

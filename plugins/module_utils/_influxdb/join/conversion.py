@@ -23,6 +23,7 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
 from ..._host import files, links
 from ..._host.store import make_dir
@@ -33,7 +34,6 @@ from ..._swap.control import SELINUX
 from ..._swap.journal import Store
 from ..._swap.node import SAFE_ID, node_from
 from ..._swap.starting import Starting
-from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..api.node_client import Api
 from ..api.query import literal, quote
 from ..formats import meta_file
@@ -51,7 +51,7 @@ TRANSFER_WAIT = 3600
 
 
 def converge(params, check_mode, make_node=node_from):
-    # type: (Dict[str, Any], bool, Callable[..., Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool, t.Callable[..., t.Any]) -> dict[str, t.Any]
     """Return the result of influxdb_join. It shares the lock and the log of node_swap, so node_info waits for it."""
     store = Store(params["state_dir"], "")
     try:
@@ -68,7 +68,7 @@ def converge(params, check_mode, make_node=node_from):
 
 
 def _reach_state(params, check_mode, make_node, store):
-    # type: (Dict[str, Any], bool, Callable[..., Any], Store) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool, t.Callable[..., t.Any], Store) -> dict[str, t.Any]
     """Continue the recorded join, or begin one. Without a record, only the state data_node has anything to do."""
     state = params["state"]
     state_dir = params["state_dir"]
@@ -94,7 +94,7 @@ def _reach_state(params, check_mode, make_node, store):
 
 
 def _first_record(plan, state_dir):
-    # type: (Optional[Dict[str, Any]], str) -> Dict[str, Any]
+    # type: (t.Optional[dict[str, t.Any]], str) -> dict[str, t.Any]
     """Return the record with which a join begins, or fail before any change."""
     if not plan or not plan["old_packages"] or not SAFE_ID.match(plan["id"]):
         raise FleetError("A new join needs plan, with old_packages and an id that can name a directory", reason="input")
@@ -107,7 +107,7 @@ def _first_record(plan, state_dir):
 
 
 def _package_problems(plan):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     problems = []
     packages = [plan["package"]] + plan["old_packages"]
     for package in packages:
@@ -130,7 +130,7 @@ def _group_id(group):
 
 
 def _create_first_administrator(join, params):
-    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> bool
     """Create the given user as administrator if the restored server requires a login and has no user.
 
     That happens if authentication was enabled after the join, and would let anyone create the administrator.
@@ -164,7 +164,7 @@ class Conversion(object):
     """The steps of a join and of its rollback."""
 
     def __init__(self, state_dir, join, node):
-        # type: (str, Dict[str, Any], Any) -> None
+        # type: (str, dict[str, t.Any], t.Any) -> None
         """join: the record, which the steps update. node: the service, the OSS package manager and the probes."""
         self._state_dir = state_dir
         self._join = join
@@ -177,7 +177,7 @@ class Conversion(object):
         self._conffiles = ConffileGuard(node.packages, os.path.join(self._backup, "packages"))
 
     def reach(self, state, check_mode):
-        # type: (str, bool) -> Dict[str, Any]
+        # type: (str, bool) -> dict[str, t.Any]
         """Perform the steps that lead from the recorded phase to a state, and return the module's result."""
         steps = self._steps(state)
         if not check_mode:
@@ -194,7 +194,7 @@ class Conversion(object):
         return {"changed": bool(steps), "phase": self._join["phase"], "seconds": seconds}
 
     def prepare(self, rollback, check_mode):
-        # type: (Dict[str, Any], bool) -> Dict[str, Any]
+        # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
         """Record the configuration that the server gets instead of its saved one, and how to reach both products."""
         join = self._join
         if join["phase"] not in record.INSTALLED:
@@ -223,7 +223,7 @@ class Conversion(object):
         }
 
     def _steps(self, state):
-        # type: (str) -> List[Callable[[], None]]
+        # type: (str) -> list[t.Callable[[], None]]
         """Return the steps to a state. Fail if it cannot follow the phase, or is a rollback that cannot succeed."""
         phase = self._join["phase"]
         is_running = self._node.service.state().running
@@ -259,7 +259,7 @@ class Conversion(object):
                 record.RESTORED: [self._finish],
                 record.JOINED: [],
             },
-        }  # type: Dict[str, Dict[Optional[str], Any]]
+        }  # type: dict[str, dict[t.Optional[str], t.Any]]
         steps_by_phase = steps_by_state[state]
         if phase not in steps_by_phase:
             raise FleetError("The state {0} cannot follow the phase {1}".format(state, phase), reason="phase")
@@ -275,7 +275,7 @@ class Conversion(object):
             raise FleetError(message, reason="rollback-removed")
 
     def _perform(self, steps):
-        # type: (List[Callable[[], None]]) -> None
+        # type: (list[t.Callable[[], None]]) -> None
         """Run the steps. If any of them stops the service, hold the package manager's lock throughout."""
         node = self._node
         stops_service = any(step in steps for step in (self._replace_server, self._stop, self._restore_server))
@@ -298,7 +298,7 @@ class Conversion(object):
             raise FleetError(message, remedy="run again when it has ended", reason="running")
 
     def _record(self, **changes):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         """Update the record, and save it durably with all changes that were made to it before."""
         self._join.update(changes)
         record.save(self._state_dir, self._join)
@@ -308,7 +308,7 @@ class Conversion(object):
         """Put the packages and files that both directions need into the backup directory, while the server runs."""
         join = self._join
         node = self._node
-        adopted = {"files": [], "directories": []}  # type: Dict[str, Any]
+        adopted = {"files": [], "directories": []}  # type: dict[str, t.Any]
         if self._is_to_archive:
             adopted = self._describe_installation()
         files.remove_entry(self._backup)
@@ -328,7 +328,7 @@ class Conversion(object):
         self._record(phase=record.REPLACING, began=node.now())
 
     def _describe_installation(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Note the binaries that an archive replaces. Return the files and directories that the data node adopts."""
         old_package = "" if self._is_from_archive else self._old_names[0]
         installation = archive_install.describe(self._join["binary"], old_package, self._node.run_command)
@@ -340,7 +340,7 @@ class Conversion(object):
         return {"files": installation["files"] + runlevel_links, "directories": installation["directories"]}
 
     def _describe_parents(self, adopted_directories):
-        # type: (List[str]) -> List[Dict[str, Any]]
+        # type: (list[str]) -> list[dict[str, t.Any]]
         """Return the ownership of the other directories that must survive the removal of a package."""
         paths = {os.path.dirname(directory["path"]) for directory in self._join["directories"].values()}
         paths.add(LOG_DIRECTORY)
@@ -348,7 +348,7 @@ class Conversion(object):
         return [dict(files.ownership(path), below=False) for path in sorted(paths) if os.path.isdir(path)]
 
     def _keep_package(self, package):
-        # type: (Dict[str, Any]) -> Dict[str, Any]
+        # type: (dict[str, t.Any]) -> dict[str, t.Any]
         """Return a package with its file copied to the backup directory. Later runs replace the staged files."""
         path = os.path.join(self._backup, os.path.basename(package["path"]))
         files.copy_entry(os.path.realpath(package["path"]), path)
@@ -419,7 +419,7 @@ class Conversion(object):
         self._record(phase=record.RESTORED)
 
     def _files_to_restore(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return the server's files with the operator's edits since the join, and with a prepared configuration."""
         join = self._join
         config_paths = [join["config_path"], join["config_file"]]
@@ -454,7 +454,7 @@ class Conversion(object):
         return archive_install.Binaries(self._join["binaries"], self._backup, self._node.run_command)
 
     def _uninstall(self, packages):
-        # type: (List[Dict[str, Any]]) -> None
+        # type: (list[dict[str, t.Any]]) -> None
         """Make sure that the product of these packages cannot start."""
         if self._is_from_archive:  # then both products are archives
             self._binaries().disable()
@@ -467,7 +467,7 @@ class Conversion(object):
             self._binaries().delete()
 
     def _remove_packages(self, packages):
-        # type: (List[Dict[str, Any]]) -> None
+        # type: (list[dict[str, t.Any]]) -> None
         manager = self._node.packages
         names = [package["name"] for package in packages]
         try:
@@ -481,7 +481,7 @@ class Conversion(object):
             manager.remove(names)
 
     def _install_stopped(self, packages):
-        # type: (List[Dict[str, Any]]) -> None
+        # type: (list[dict[str, t.Any]]) -> None
         """Install packages or an archive, and stop the service, which some packages start."""
         manager = self._binaries() if is_archive(packages[0]) else self._node.packages
         paths = [package["path"] for package in packages]
@@ -489,7 +489,7 @@ class Conversion(object):
         self._stop()
 
     def _install(self, packages, configure):
-        # type: (List[Dict[str, Any]], Callable[[], None]) -> None
+        # type: (list[dict[str, t.Any]], t.Callable[[], None]) -> None
         """Install and configure a product, with the directories, ownership and enabled state that the server had."""
         join = self._join
         node = self._node
@@ -531,7 +531,7 @@ class Conversion(object):
             raise FleetError(message.format(node.service.name, process.pid), remedy="stop that process and run again")
 
     def _probe(self):
-        # type: () -> Any
+        # type: () -> t.Any
         """Return the readiness probe of the server once it is restored, and otherwise that of the data node."""
         return self._node.old_probe if self._join["phase"] == record.RESTORED else self._node.probe
 

@@ -20,8 +20,8 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ... import _annotations as t  # noqa: F401
 from ..._host import files, links, procfs
-from ..._typing import Any, Dict, Iterator, List, Tuple  # noqa: F401
 
 PARTS = ("meta_dir", "data_dir", "wal_dir", "handoff_dir")
 SAVED = ".dbfleet-oss"
@@ -29,7 +29,7 @@ SAVED = ".dbfleet-oss"
 
 
 def describe(params):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the real path and ownership of each part's directory, and whether it exists.
 
     A missing one gets the ownership of the meta directory.
@@ -44,7 +44,7 @@ def describe(params):
 
 
 def obstacles(directories, needed):
-    # type: (Dict[str, Any], List[str]) -> List[str]
+    # type: (dict[str, t.Any], list[str]) -> list[str]
     """Return why the directories cannot be renamed. needed: other paths that must stay where they are."""
     # Sorted, a directory precedes those that it contains.
     paths = sorted(directory["path"] for directory in directories.values())
@@ -69,14 +69,14 @@ def _contains(directory, path):
 
 
 def location(directory):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return where the standalone server's files are now."""
     path = str(directory["path"])
     return path + SAVED if os.path.isdir(path + SAVED) else path
 
 
 def sizes(top):
-    # type: (str) -> Iterator[Tuple[str, int]]
+    # type: (str) -> t.Iterator[tuple[str, int]]
     """Yield the relative path and size of each file below a directory."""
     for parent, _directories, names in os.walk(top, followlinks=True):
         for name in names:
@@ -88,14 +88,14 @@ def sizes(top):
 
 
 def checksum(directory):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return a checksum of the names and sizes of the standalone server's files."""
     lines = sorted(to_bytes(name) + b"\0%d" % size for name, size in sizes(location(directory)))
     return hashlib.sha256(b"\0".join(lines)).hexdigest()
 
 
 def set_aside(directory):
-    # type: (Dict[str, Any]) -> None
+    # type: (dict[str, t.Any]) -> None
     """Rename a directory unless that has happened, and put an empty one in its place."""
     path = directory["path"]
     if not os.path.isdir(path + SAVED):
@@ -106,14 +106,14 @@ def set_aside(directory):
 
 
 def create(directory):
-    # type: (Dict[str, Any]) -> None
+    # type: (dict[str, t.Any]) -> None
     """Create a directory if it is missing, and give it the described ownership."""
     links.make_dirs(directory["path"], 0o755)
     files.restore_owner(directory)
 
 
 def restore(directory):
-    # type: (Dict[str, Any]) -> None
+    # type: (dict[str, t.Any]) -> None
     """Move the saved directory back. The data node's files are kept in PATH.dbfleet-newer-N."""
     path = directory["path"]
     if os.path.isdir(path + SAVED):

@@ -11,12 +11,12 @@ __metaclass__ = type
 import os
 import socket
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.command import run_command
 from ..._host.run_state import disk
 from ..._http.addresses import is_local
 from ..._packages import installed
-from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..formats import meta_file
 from ..metastore import stored_metadata
 from . import archive_install, directories, record
@@ -32,7 +32,7 @@ WAL_BYTES_PER_SHARD = 25 << 20
 
 
 def inspect(params):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the result of influxdb_join_info."""
     state_dir = params["state_dir"]
     checks = {}
@@ -50,12 +50,12 @@ def inspect(params):
 
 
 def _progress(join, state_dir):
-    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], str) -> dict[str, t.Any]
     """Return a join's phase, where the server's data is now, its metadata, and what a rollback starts from."""
     source = {part: directories.location(directory) for part, directory in join["directories"].items()}
     damaged = record.damaged(join)
     if damaged:
-        metastore = {"databases": [], "users": []}  # type: Dict[str, Any]
+        metastore = {"databases": [], "users": []}  # type: dict[str, t.Any]
     else:
         metastore = meta_file.load(os.path.join(source["meta_dir"], "meta.db"))
 
@@ -72,7 +72,7 @@ def _progress(join, state_dir):
 
 
 def _check(params, state_dir):
-    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], str) -> dict[str, t.Any]
     """Return what the host lacks for a new join. params: the option check."""
     described = directories.describe(params)
     needed = _needed_bytes(described)
@@ -92,7 +92,7 @@ def _check(params, state_dir):
 
 
 def _package_obstacle(names, binary, run):
-    # type: (List[str], Optional[str], Callable[..., Any]) -> str
+    # type: (list[str], t.Optional[str], t.Callable[..., t.Any]) -> str
     """Return why the packages cannot be removed or an archive cannot replace the binary, or ""."""
     if names:
         is_rpm = installed.package(names[0], run)["manager"] == "rpm"
@@ -112,7 +112,7 @@ def _package_obstacle(names, binary, run):
 
 
 def _needed_bytes(described):
-    # type: (Dict[str, Any]) -> Dict[str, int]
+    # type: (dict[str, t.Any]) -> dict[str, int]
     """Estimate the peak size of the data node's data and WAL directories, by path."""
     data_dir = described["data_dir"]["path"]
     wal_dir = described["wal_dir"]["path"]
@@ -130,9 +130,9 @@ def _needed_bytes(described):
 
 
 def _disks(needed):
-    # type: (Dict[str, int]) -> List[Dict[str, Any]]
+    # type: (dict[str, int]) -> list[dict[str, t.Any]]
     """Return the free and the needed bytes of each file system, with the first of its paths."""
-    by_device = {}  # type: Dict[int, Dict[str, Any]]
+    by_device = {}  # type: dict[int, dict[str, t.Any]]
     for path, size in sorted(needed.items()):
         device = os.stat(os.path.dirname(path)).st_dev
         free = disk(path)["free"]
@@ -151,7 +151,7 @@ def _resolves(name):
 
 
 def _unreachable(endpoints, unresolved):
-    # type: (List[str], List[str]) -> List[str]
+    # type: (list[str], list[str]) -> list[str]
     """Return each HOST:PORT that accepts no connection, with the error. Unresolved names are reported elsewhere."""
     unreachable = []
     for endpoint in endpoints:

@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..observe.observer import InfluxdbObserver
 
 
@@ -18,21 +18,21 @@ class JoinObserver(InfluxdbObserver):
     variables = "INFLUXDB_"
 
     def parts(self):
-        # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
+        # type: () -> list[tuple[str, t.Callable[[], dict[str, t.Any]]]]
         return [("anonymous", self._anonymous), ("metadata", self._metadata)]
 
     def answer_source(self, observation):
-        # type: (Dict[str, Any]) -> Any
+        # type: (dict[str, t.Any]) -> t.Any
         """Return no source of sample reads: a join and its rollback read all data through the API."""
 
     def _metadata_has_advanced(self, after):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         """Return True, so that differences in the metadata can be excused."""
         # The cluster has users and jobs of its own. Those of the server are read back by name when they are copied.
         return True
 
     def observe(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the observation, with a listener on all IPv4 addresses counted as one on all addresses."""
         observation = super(JoinObserver, self).observe()
         listeners = observation.get("listeners", {})

@@ -27,10 +27,10 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.files import sync_path
 from ..._host.store import read_json, write_json
-from ..._typing import Any, Dict, List  # noqa: F401
 from . import directories
 
 NAME = "join.json"
@@ -57,7 +57,7 @@ NODE_CONFIG = "data_node.conf"
 
 
 def load(state_dir):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return the record, or {} if no join has begun since the last rollback."""
     path = os.path.join(state_dir, NAME)
     record = read_json(path)
@@ -70,7 +70,7 @@ def load(state_dir):
 
 
 def save(state_dir, record):
-    # type: (str, Dict[str, Any]) -> None
+    # type: (str, dict[str, t.Any]) -> None
     """Write the record durably, in the backup directory and then in the state directory."""
     document = dict(record, finished=record["phase"] in (JOINED, ROLLED_BACK))
     # The copy in the backup directory tells the cleanup playbook where the saved directories are.
@@ -80,19 +80,19 @@ def save(state_dir, record):
 
 
 def backup_dir(state_dir, record):
-    # type: (str, Dict[str, Any]) -> str
+    # type: (str, dict[str, t.Any]) -> str
     return os.path.join(state_dir, "backup", record["id"])
 
 
 def saved_config(record):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return the copy of the server's configuration from before the join."""
     copies = (entry["copy"] for entry in record["files"] if entry["path"] == record["config_file"])
     return next(copies)
 
 
 def damaged(record):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """Return the saved directories and files that a rollback needs and that are missing or changed."""
     paths = []
     for part, checksum in sorted(record["checksums"].items()):

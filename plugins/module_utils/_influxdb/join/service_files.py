@@ -21,14 +21,14 @@ __metaclass__ = type
 import glob
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._host import files, links
 from ..._packages.conffiles import has_digest
 from ..._packages.package_manager import LEFT_BESIDE
-from ..._typing import Any, Dict, List  # noqa: F401
 
 
 def save(node, package, others, backup):
-    # type: (Any, str, List[str], str) -> List[Dict[str, Any]]
+    # type: (t.Any, str, list[str], str) -> list[dict[str, t.Any]]
     """Copy the service's files, the package's conffiles and some others to a directory. Return their entries."""
     paths = list(node.service.files())
     paths += [conffile.location for conffile in node.packages.conffiles().listed(package)]
@@ -40,7 +40,7 @@ def save(node, package, others, backup):
 
 
 def _copy_all(paths, directory):
-    # type: (List[str], str) -> List[Dict[str, Any]]
+    # type: (list[str], str) -> list[dict[str, t.Any]]
     """Copy the files that exist, and the targets of those that are links. Return their entries."""
     existing = set()
     for named_path in paths:
@@ -56,7 +56,7 @@ def _copy_all(paths, directory):
 
 
 def current(node, package, saved, skipped, directory):
-    # type: (Any, str, List[Dict[str, Any]], List[str], str) -> List[Dict[str, Any]]
+    # type: (t.Any, str, list[dict[str, t.Any]], list[str], str) -> list[dict[str, t.Any]]
     """Return the entries to restore: today's version of each file that the package did not bring, else the saved one.
 
     package: the data node's; "" for an archive. skipped: paths that keep their saved version in any case.
@@ -92,13 +92,13 @@ def current(node, package, saved, skipped, directory):
 
 
 def runlevel_links(service):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the links that enable an init script."""
     return glob.glob("/etc/rc?.d/[SK][0-9][0-9]" + service)
 
 
 def restore(entries):
-    # type: (List[Dict[str, Any]]) -> None
+    # type: (list[dict[str, t.Any]]) -> None
     """Put each entry's copy in its place, durably."""
     for entry in entries:
         make_parent(entry["path"])
@@ -107,7 +107,7 @@ def restore(entries):
 
 
 def remove_leftovers(entries):
-    # type: (List[Dict[str, Any]]) -> None
+    # type: (list[dict[str, t.Any]]) -> None
     """Remove new .rpmsave and similar files: they may hold the license key."""
     for entry in entries:
         for path in set(_leftovers(entry["path"])) - set(entry["leftovers"]):
@@ -120,6 +120,6 @@ def make_parent(path):
 
 
 def _leftovers(path):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the files that a package manager has left beside a file."""
     return [path + suffix for suffix in LEFT_BESIDE if os.path.lexists(path + suffix)]

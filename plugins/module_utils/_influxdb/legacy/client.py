@@ -14,10 +14,10 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._http import connection
 from ..._stdlib import quote
-from ..._typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import LEGACY_SERVER, SHARD_SPACES, V0_7, V0_7_PREFIX
 from ..api.live import FINISHES, Kind, kind_of
 
@@ -137,11 +137,11 @@ class Client(object):
     """Queries one server through a Transport."""
 
     def __init__(self, transport):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self.url = transport.url
         self._transport = transport
-        self._ignores_time = None  # type: Optional[bool]
-        self._is_cluster = None  # type: Optional[bool]
+        self._ignores_time = None  # type: t.Optional[bool]
+        self._is_cluster = None  # type: t.Optional[bool]
 
     # Queries
 
@@ -159,26 +159,26 @@ class Client(object):
         return to_native(response.version)
 
     def databases(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return _sorted_names(self._get("/db"))
 
     def cluster_admins(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return _sorted_names(self._get("/cluster_admins"))
 
     def users(self, database):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         return _sorted_names(self._get("/db/{0}/users".format(segment(database))))
 
     def continuous_queries(self, database):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the sorted query texts."""
         # Their own endpoint was removed in 0.8.4.
         tables = self.query(database, u"list continuous queries")
         return sorted(to_native(text) for text in _column_values(tables, "query"))
 
     def query(self, database, statement):
-        # type: (str, str) -> List[Dict[str, Any]]
+        # type: (str, str) -> list[dict[str, t.Any]]
         """Return name, columns and points of each series, with times in microseconds.
 
         A missing series gives [], as does a missing database on 0.7.
@@ -192,13 +192,13 @@ class Client(object):
         return self._parsed(path, response.text)
 
     def series(self, database, regex):
-        # type: (str, str) -> List[str]
+        # type: (str, str) -> list[str]
         """Return the series of 0.8 that the server matches with a regular expression."""
         tables = self.query(database, u"list series {0}".format(regex))
         return [to_text(name) for name in _column_values(tables, "name")]
 
     def servers(self):
-        # type: () -> Any
+        # type: () -> t.Any
         return self._get("/cluster/servers")
 
     def is_cluster(self):
@@ -209,12 +209,12 @@ class Client(object):
         return self._is_cluster
 
     def shards(self):
-        # type: () -> Any
+        # type: () -> t.Any
         """Return the shards as the server lists them: 0.8 in one list, 0.7 in the lists shortTerm and longTerm."""
         return self._get("/cluster/shards")
 
     def spaces(self):
-        # type: () -> Any
+        # type: () -> t.Any
         """Return 0.8's shard spaces with the server's field names, in evaluation order."""
         return self._get("/cluster/shard_spaces")
 
@@ -227,7 +227,7 @@ class Client(object):
         return self._ignores_time
 
     def _servers_with_0_7_shards(self):
-        # type: () -> Set[int]
+        # type: () -> set[int]
         server_ids = set()
         for shards in self.shards().values():
             for shard in shards or ():
@@ -243,11 +243,11 @@ class Client(object):
     # Changes
 
     def create_space(self, database, space):
-        # type: (str, Dict[str, Any]) -> None
+        # type: (str, dict[str, t.Any]) -> None
         self._request("POST", "/cluster/shard_spaces/{0}".format(segment(database)), body=space)
 
     def change_space(self, database, space):
-        # type: (str, Dict[str, Any]) -> None
+        # type: (str, dict[str, t.Any]) -> None
         """Replace all fields of an existing space."""
         self._request("POST", _space_path(database, space["name"]), body=space)
 
@@ -278,11 +278,11 @@ class Client(object):
     # Requests
 
     def _get(self, path):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         return self._parsed(path, self._request("GET", path))
 
     def _parsed(self, path, text):
-        # type: (str, str) -> Any
+        # type: (str, str) -> t.Any
         try:
             return json.loads(text)
         except ValueError:
@@ -294,7 +294,7 @@ class Client(object):
             )
 
     def _request(self, method, path, body=None):
-        # type: (str, str, Optional[Dict[str, Any]]) -> str
+        # type: (str, str, t.Optional[dict[str, t.Any]]) -> str
         response = self._transport.send(method, path, body=body)
         self._check(method, path, response)
         return response.text
@@ -319,7 +319,7 @@ def response_error(request, response):
 
 
 def parse_version(version):
-    # type: (str) -> Tuple[int, ...]
+    # type: (str) -> tuple[int, ...]
     """Parse 0.8.3 as (0, 8, 3). Return () for anything that is not a version."""
     match = re.match(r"(\d+)\.(\d+)\.(\d+)", version)
     if not match:
@@ -328,7 +328,7 @@ def parse_version(version):
 
 
 def require_legacy(version, oldest=V0_7.series):
-    # type: (str, Tuple[int, ...]) -> None
+    # type: (str, tuple[int, ...]) -> None
     """Reject a server that is older than oldest, or newer than InfluxDB 0.8."""
     numbers = parse_version(version)
     if numbers < oldest or not LEGACY_SERVER.applies_to(numbers):
@@ -360,12 +360,12 @@ def _space_path(database, name):
 
 
 def _sorted_names(entries):
-    # type: (List[Dict[str, Any]]) -> List[str]
+    # type: (list[dict[str, t.Any]]) -> list[str]
     return sorted(to_native(entry["name"]) for entry in entries)
 
 
 def _column_values(tables, column):
-    # type: (List[Dict[str, Any]], str) -> List[Any]
+    # type: (list[dict[str, t.Any]], str) -> list[t.Any]
     """Return one column of every row of a query's result."""
     values = []
     for table in tables:

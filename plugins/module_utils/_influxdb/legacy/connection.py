@@ -12,16 +12,16 @@ import json
 
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._http import connection
 from ..._http.client import StdlibSession, basic_auth
 from ..._http.ready import extract_version
 from ..._stdlib import urlencode
-from ..._typing import Any, Dict, Tuple  # noqa: F401
 from .client import Client, Response
 
 
 def connect(params):
-    # type: (Dict[str, Any]) -> Client
+    # type: (dict[str, t.Any]) -> Client
     """Build a client from the module's parameters, without sending a request."""
     return Client(Transport(params))
 
@@ -30,14 +30,14 @@ class Transport(object):
     """Sends requests and returns the response, whatever its status."""
 
     def __init__(self, params):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         self.url = connection.base_url(params)
         self._session = StdlibSession(params, "an InfluxDB server")
         self._username = to_text(params["username"] or u"")
         self._password = to_text(params["password"] or u"")
 
     def send(self, method, path, query=(), body=None, anonymous=False):
-        # type: (str, str, Tuple[Tuple[str, str], ...], Any, bool) -> Response
+        # type: (str, str, tuple[tuple[str, str], ...], t.Any, bool) -> Response
         """Send one request. query: pairs of name and value. body is sent as JSON. anonymous: without credentials."""
         parameters = list(query)
         headers = None

@@ -25,10 +25,10 @@ import zlib
 
 from ansible.module_utils.common.text.converters import container_to_text, to_bytes, to_native, to_text
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._evidence import Remark
 from ..._text import plural
-from ..._typing import Any, Dict, Iterator, Optional, Set, Tuple  # noqa: F401
 from ..api.timestamps import format_time, parse_time
 from ..fingerprint.comparison import Comparison, alternating, check_options, uncovered, unread
 from ..fingerprint.digests import Digests, outcomes
@@ -38,11 +38,11 @@ from .fingerprint_values import read_values
 from .retention import add_expiry
 from .shard_space import duration
 
-Bucket = Dict[str, Any]
-Content = Dict[str, Any]
-Params = Dict[str, Any]
-Place = Tuple[str, Optional[int], int, str]  # database, bucket start and end, series; as the digests store it
-CountsByPlace = Dict[Place, Dict[str, int]]
+Bucket = t.Dict[str, t.Any]
+Content = t.Dict[str, t.Any]
+Params = t.Dict[str, t.Any]
+Place = t.Tuple[str, t.Optional[int], int, str]  # database, bucket start and end, series; as the digests store it
+CountsByPlace = t.Dict[Place, t.Dict[str, int]]
 
 SCHEMA = 1
 LEVELS = ("metadata", "points")
@@ -53,7 +53,7 @@ HEX_BY_LETTER = dict(zip("ghijklmnopqrstuv", "0123456789abcdef"))
 
 
 def fingerprint(params, client, clock):
-    # type: (Params, Any, Any) -> Dict[str, Any]
+    # type: (Params, t.Any, t.Any) -> dict[str, t.Any]
     """Return the result of influxdb_legacy_fingerprint. clock returns Unix time."""
     check_options(params)
     started = clock()
@@ -74,7 +74,7 @@ def fingerprint(params, client, clock):
 
 
 def take(client, params, now):
-    # type: (Any, Params, float) -> Content
+    # type: (t.Any, Params, float) -> Content
     """Read the content of a new fingerprint. now: Unix time."""
     until = microseconds(params["until"], "until") if params["until"] else int(now * SECOND)
     since = microseconds(params["since"], "since") if params["since"] else None
@@ -95,7 +95,7 @@ def take(client, params, now):
 
 
 def _take_points(client, params, content):
-    # type: (Any, Params, Content) -> None
+    # type: (t.Any, Params, Content) -> None
     """Add the counts to a content, and the digests if params asks for values."""
     spans = shard_spans(client)
     length = bucket_length(params["bucket"])
@@ -128,7 +128,7 @@ def _take_points(client, params, content):
 
 
 def take_again(client, before):
-    # type: (Any, Content) -> Content
+    # type: (t.Any, Content) -> Content
     """Read the same buckets, series and columns as a baseline's content has."""
     metadata = read_metadata(client)
     series_spaces = {}
@@ -173,7 +173,7 @@ def bucket_length(text):
 
 
 def read_metadata(client):
-    # type: (Any) -> Dict[str, Any]
+    # type: (t.Any) -> dict[str, t.Any]
     databases = client.databases()
     metadata = {
         "databases": databases,
@@ -189,7 +189,7 @@ def read_metadata(client):
 
 
 def pack(content, now):
-    # type: (Content, float) -> Dict[str, Any]
+    # type: (Content, float) -> dict[str, t.Any]
     """Return the fingerprint of a content. Only its key "content" is compared later; the rest is informational."""
     serialized = to_bytes(json.dumps(content, sort_keys=True, separators=(",", ":")))
     return {
@@ -209,7 +209,7 @@ def pack(content, now):
 
 
 def unpack(baseline):
-    # type: (Dict[str, Any]) -> Content
+    # type: (dict[str, t.Any]) -> Content
     """Decode a fingerprint's content. Raises FleetError for another format."""
     packed = to_text(baseline.get("content") or "")
     try:
@@ -228,9 +228,9 @@ def unpack(baseline):
 
 
 def rows_of(content):
-    # type: (Content) -> Dict[str, Dict[str, int]]
+    # type: (Content) -> dict[str, dict[str, int]]
     """Return {database: {series: rows}}. This is a lower bound, because a row may lack any column."""
-    rows = {}  # type: Dict[str, Dict[str, int]]
+    rows = {}  # type: dict[str, dict[str, int]]
     for bucket in content["buckets"]:
         rows_by_series = rows.setdefault(bucket["database"], {})
         for series, column_counts in bucket["counts"].items():
@@ -239,7 +239,7 @@ def rows_of(content):
 
 
 def totals(content):
-    # type: (Content) -> Dict[str, int]
+    # type: (Content) -> dict[str, int]
     """Return the totals that the level covers."""
     metadata = content["metadata"]
     rows = rows_of(content)
@@ -262,7 +262,7 @@ def totals(content):
 
 
 def compare(before, after, max_differences, now=0):
-    # type: (Content, Content, int, float) -> Dict[str, Any]
+    # type: (Content, Content, int, float) -> dict[str, t.Any]
     """Compare two contents, and return the verdict. now: seconds since 1970."""
     skipped = before.get("skipped") or uncovered(before["covered"], before["parts"], "bucket")
     comparison = Comparison(skipped)
@@ -292,7 +292,7 @@ def compare(before, after, max_differences, now=0):
 
 
 def metadata_objects(metadata):
-    # type: (Dict[str, Any]) -> Set[str]
+    # type: (dict[str, t.Any]) -> set[str]
     """Return a description of every metadata object."""
     labels = {u'Database "{0}"'.format(name) for name in metadata["databases"]}
     labels.update(u'Cluster administrator "{0}"'.format(name) for name in metadata["cluster_admins"])
@@ -330,7 +330,7 @@ def _without_expired(comparison, bucket, counts_after, now):
 
 
 def _compare_counts(comparison, before, counts_after):
-    # type: (Comparison, Content, CountsByPlace) -> Set[Place]
+    # type: (Comparison, Content, CountsByPlace) -> set[Place]
     """Report a lost series once and other losses by column, and return the places of the series that remain."""
     rows = rows_of(before)
     series_before = {(database, series) for database in rows for series in rows[database]}
@@ -372,7 +372,7 @@ def _place(bucket, series):
 
 
 def _each_count(content):
-    # type: (Content) -> Iterator[Tuple[Bucket, str, str, int]]
+    # type: (Content) -> t.Iterator[tuple[Bucket, str, str, int]]
     """Yield bucket, series, column and number of values, sorted by name within each bucket."""
     for bucket in content["buckets"]:
         for series in sorted(bucket["counts"]):

@@ -22,17 +22,17 @@ import re
 
 from ansible.module_utils.common.text.converters import to_text
 
+from ... import _annotations as t
 from ..._errors import FleetError
-from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import SHARD_SPACES
 from .client import parse_version
 from .info import shards_of
 from .pages import Range, read_tables, within
 from .shard_space import MICROSECONDS, ordered, same_length, space_of_series
 
-Bucket = Dict[str, Any]  # database, start (None for no limit), exclusive end, and later counts
-Counts = Dict[str, Dict[str, int]]  # by series and column
-SeriesSpaces = Dict[str, Dict[str, str]]  # the name of the shard space, by database and series
+Bucket = t.Dict[str, t.Any]  # database, start (None for no limit), exclusive end, and later counts
+Counts = t.Dict[str, t.Dict[str, int]]  # by series and column
+SeriesSpaces = t.Dict[str, t.Dict[str, str]]  # the name of the shard space, by database and series
 
 KEYS = ("time", "sequence_number")
 """The first two columns of every row. They identify it, and are not counted."""
@@ -62,13 +62,13 @@ Span = collections.namedtuple("Span", ["database", "start", "end"])
 
 
 def shard_spans(client):
-    # type: (Any) -> List[Span]
+    # type: (t.Any) -> list[Span]
     shards = shards_of(client.shards())
     return [Span(shard["database"], shard["start"] * SECOND, shard["end"] * SECOND) for shard in shards]
 
 
 def shard_spaces(client):
-    # type: (Any) -> List[Dict[str, Any]]
+    # type: (t.Any) -> list[dict[str, t.Any]]
     """Return the shard spaces by database and in evaluation order. 0.7 has none."""
     if not SHARD_SPACES.applies_to(parse_version(client.version())):
         return []
@@ -76,7 +76,7 @@ def shard_spaces(client):
 
 
 def spaces_by_series(client):
-    # type: (Any) -> SeriesSpaces
+    # type: (t.Any) -> SeriesSpaces
     """Return the shard space of each series, only for the databases whose spaces must be queried separately."""
     series_spaces = {}  # type: SeriesSpaces
     spaces = shard_spaces(client)
@@ -88,16 +88,16 @@ def spaces_by_series(client):
 
 
 def group_by_space(names, space_by_series):
-    # type: (Iterable[str], Dict[str, str]) -> List[List[str]]
+    # type: (t.Iterable[str], dict[str, str]) -> list[list[str]]
     """Group series names by shard space, all sorted. Those without a known space form one group."""
-    groups = {}  # type: Dict[str, List[str]]
+    groups = {}  # type: dict[str, list[str]]
     for name in sorted(names):
         groups.setdefault(space_by_series.get(name, u""), []).append(name)
     return [groups[space] for space in sorted(groups)]
 
 
 def bucket_list(databases, spans, length, since, until):
-    # type: (List[str], List[Span], int, Optional[int], int) -> List[Bucket]
+    # type: (list[str], list[Span], int, t.Optional[int], int) -> list[Bucket]
     """Return the buckets that have shards, between since (None for no limit) and until, in time order."""
     distinct = set()
     for database in databases:
@@ -109,19 +109,19 @@ def bucket_list(databases, spans, length, since, until):
 
 
 def _in_time_order(buckets):
-    # type: (List[Bucket]) -> List[Bucket]
+    # type: (list[Bucket]) -> list[Bucket]
     # By the end, because a start may be None, which Python 3 cannot sort with numbers.
     return sorted(buckets, key=lambda bucket: (bucket["end"], bucket["database"]))
 
 
 def _shard_ranges(spans, database):
-    # type: (List[Span], str) -> List[Tuple[int, int]]
+    # type: (list[Span], str) -> list[tuple[int, int]]
     """Return start and end of the shards that may have points of a database."""
     return [(start, end) for owner, start, end in spans if owner is None or owner == database]
 
 
 def _bucket_ranges(shard_start, shard_end, length, since, until):
-    # type: (int, int, int, Optional[int], int) -> Iterator[Tuple[Optional[int], int]]
+    # type: (int, int, int, t.Optional[int], int) -> t.Iterator[tuple[t.Optional[int], int]]
     """Yield start and end of the buckets that overlap a shard. Their borders are multiples of length."""
     aligned_start = shard_start // length * length
     for start in range(aligned_start, min(shard_end, until), length):
@@ -137,7 +137,7 @@ def _bucket_ranges(shard_start, shard_end, length, since, until):
 
 
 def count_within(client, buckets, spans, series_spaces, budget):
-    # type: (Any, List[Bucket], List[Span], SeriesSpaces, int) -> List[Bucket]
+    # type: (t.Any, list[Bucket], list[Span], SeriesSpaces, int) -> list[Bucket]
     """Count buckets until one exceeds the budget, and return those before it in time order.
 
     budget: how many counts to keep; a bucket has one per series and column. 0 is unlimited.
@@ -155,7 +155,7 @@ def count_within(client, buckets, spans, series_spaces, budget):
 
 
 def columns_of(client, bucket, spans, series_spaces):
-    # type: (Any, Bucket, List[Span], SeriesSpaces) -> Dict[str, Set[str]]
+    # type: (t.Any, Bucket, list[Span], SeriesSpaces) -> dict[str, set[str]]
     """Return the columns of each series that has a row in a bucket."""
     space_by_series = series_spaces.get(bucket["database"])
     if space_by_series:
@@ -165,7 +165,7 @@ def columns_of(client, bucket, spans, series_spaces):
     else:
         series_regexes = [ALL_SERIES]
 
-    columns = {}  # type: Dict[str, Set[str]]
+    columns = {}  # type: dict[str, set[str]]
     # Each shard is queried, because a row has only the columns of its own shard.
     for start, end in split_at_shards(bucket, spans):
         for regex in series_regexes:
@@ -176,9 +176,9 @@ def columns_of(client, bucket, spans, series_spaces):
 
 
 def split_at_shards(bucket, spans):
-    # type: (Bucket, List[Span]) -> List[Tuple[Optional[int], int]]
+    # type: (Bucket, list[Span]) -> list[tuple[t.Optional[int], int]]
     """Split a bucket at the shard boundaries after 1970, and return start and end of each piece."""
-    boundaries = set()  # type: Set[int]
+    boundaries = set()  # type: set[int]
     for shard_start, shard_end in _shard_ranges(spans, bucket["database"]):
         boundaries.update((shard_start, shard_end))
     earliest = bucket["start"] or 0
@@ -189,7 +189,7 @@ def split_at_shards(bucket, spans):
 
 
 def count(client, bucket, columns, series_spaces):
-    # type: (Any, Bucket, Dict[str, Any], SeriesSpaces) -> Counts
+    # type: (t.Any, Bucket, dict[str, t.Any], SeriesSpaces) -> Counts
     """Return the number of non-null values in a bucket, without zeros. columns: the column names by series."""
     if client.ignores_time():
         return _count_all_by_reading(client, bucket, columns)
@@ -223,7 +223,7 @@ def count(client, bucket, columns, series_spaces):
 
 
 def _queryable_columns(client, columns):
-    # type: (Any, Set[str]) -> Set[str]
+    # type: (t.Any, set[str]) -> set[str]
     """Return the columns that the server can count by name."""
     queryable = {column for column in columns if QUERYABLE.match(column)}
     needing_quotes = {column for column in queryable if KEYWORD.match(column) or not PLAIN_NAME.match(column)}
@@ -234,7 +234,7 @@ def _queryable_columns(client, columns):
 
 
 def _count_on_server(client, bucket, column, names, regex):
-    # type: (Any, Bucket, str, List[str], str) -> List[Tuple[str, int]]
+    # type: (t.Any, Bucket, str, list[str], str) -> list[tuple[str, int]]
     """Return (series, count) for one column of the series with these names, which regex matches.
 
     0.8 rejects the query if any matched series never had the column. The series with data are then queried by name, and
@@ -260,7 +260,7 @@ def _count_on_server(client, bucket, column, names, regex):
 
 
 def _query_count(client, bucket, column, regex):
-    # type: (Any, Bucket, str, str) -> List[Tuple[str, int]]
+    # type: (t.Any, Bucket, str, str) -> list[tuple[str, int]]
     # A count of several columns would count rows instead.
     statement = u'select count("{0}") from {1} {2}'.format(column, regex, within(bucket["start"], bucket["end"]))
     numbers = []
@@ -272,7 +272,7 @@ def _query_count(client, bucket, column, regex):
 
 
 def _count_all_by_reading(client, bucket, names):
-    # type: (Any, Bucket, Iterable[str]) -> Counts
+    # type: (t.Any, Bucket, t.Iterable[str]) -> Counts
     counts = {}
     for name in names:
         column_counts = _count_by_reading(client, bucket, name)
@@ -282,11 +282,11 @@ def _count_all_by_reading(client, bucket, names):
 
 
 def _count_by_reading(client, bucket, series, expected_rows=0):
-    # type: (Any, Bucket, str, int) -> Dict[str, int]
+    # type: (t.Any, Bucket, str, int) -> dict[str, int]
     """Count the values in each column of one series by reading its rows. expected_rows: as its other columns show."""
     start = bucket["start"]
     end = bucket["end"]
-    counts = {}  # type: Dict[str, int]
+    counts = {}  # type: dict[str, int]
     for table in read_tables(client, bucket["database"], one_of([series]), Range(start, end, expected_rows), start):
         for row in table["points"]:
             for column, value in zip(table["columns"], row):
@@ -296,7 +296,7 @@ def _count_by_reading(client, bucket, series, expected_rows=0):
 
 
 def one_of(names):
-    # type: (List[str]) -> str
+    # type: (list[str]) -> str
     """Return a regular expression for exactly these series. Quoted names have the same defects as column names."""
     escaped = [PUNCTUATION.sub(r"\\\1", name) for name in names]
     # A cluster forwards an escaped slash without its backslash (parser/value.go). The other member cannot parse that.
@@ -305,7 +305,7 @@ def one_of(names):
 
 
 def regexes(names):
-    # type: (List[str]) -> List[str]
+    # type: (list[str]) -> list[str]
     """Return regular expressions of bounded length that together match exactly these series."""
     regex = one_of(names)
     if len(regex) <= REGEX_LENGTH or len(names) <= 1:

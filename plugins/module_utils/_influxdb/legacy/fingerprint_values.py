@@ -12,17 +12,17 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401
+from ... import _annotations as t
 from ..fingerprint.buckets import batches
 from ..fingerprint.digests import ACTIVE, RECENT_SECONDS, SETTLED
 from .fingerprint_counts import KEYS, SECOND, group_by_space, regexes, split_at_shards
 from .pages import PAGE, Range, read_tables
 
-Table = Dict[str, Any]
+Table = t.Dict[str, t.Any]
 
 
 def read_values(client, digests, content, spans, series_spaces):
-    # type: (Any, Any, Dict[str, Any], List[Any], Dict[str, Dict[str, str]]) -> None
+    # type: (t.Any, t.Any, dict[str, t.Any], list[t.Any], dict[str, dict[str, str]]) -> None
     """Add the values of the counted buckets to digests, each with its time and sequence number."""
     recent = content["until"] - RECENT_SECONDS * SECOND
     for bucket in content["buckets"]:
@@ -37,7 +37,7 @@ def read_values(client, digests, content, spans, series_spaces):
 
 
 def _share_of(bucket, start, end):
-    # type: (Dict[str, Any], Optional[int], int) -> float
+    # type: (dict[str, t.Any], t.Optional[int], int) -> float
     """Return the fraction of a bucket's rows to expect in a range. One without a start may have them all."""
     if start is None:
         return 1
@@ -46,7 +46,7 @@ def _share_of(bucket, start, end):
 
 
 def _queries(counts, space_by_series):
-    # type: (Dict[str, Dict[str, int]], Dict[str, str]) -> Iterator[Tuple[str, int]]
+    # type: (dict[str, dict[str, int]], dict[str, str]) -> t.Iterator[tuple[str, int]]
     """Yield regular expressions that read small series together, each with the expected number of rows."""
     rows = {name: max(columns.values()) for name, columns in counts.items()}
     for names in group_by_space(rows, space_by_series):
@@ -57,7 +57,7 @@ def _queries(counts, space_by_series):
 
 
 def _add_table(digests, place, table, recent):
-    # type: (Any, Tuple[Any, ...], Table, int) -> None
+    # type: (t.Any, tuple[t.Any, ...], Table, int) -> None
     """Add each column's values to digests. Those from the time recent on are kept apart, as active."""
     for index, column in enumerate(table["columns"]):
         if column in KEYS:

@@ -21,12 +21,12 @@ import re
 
 from ansible.module_utils.common.text.converters import to_text
 
+from ... import _annotations as t
 from ..._host.paths import os_path
-from ..._typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401
 from .fingerprint_counts import SECOND, one_of
 from .leveldb import keys_from
 
-Shard = Dict[str, Any]
+Shard = t.Dict[str, t.Any]
 
 # The prefixes of the index keys (datastore/leveldb_shard_datastore.go in v0.7.3).
 COLUMN_PREFIX = b"\xff" * 7 + b"\xfe"  # followed by database~series~column
@@ -47,7 +47,7 @@ Indexes = collections.namedtuple("Indexes", ["contents", "unmigratable"])
 
 
 def forecast(client, old_shards, shards, now):
-    # type: (Any, List[Shard], List[Shard], float) -> Dict[str, Any]
+    # type: (t.Any, list[Shard], list[Shard], float) -> dict[str, t.Any]
     """Return the part migration of influxdb_legacy_info. old_shards are those on disk, shards those of the cluster."""
     databases = [to_text(name) for name in client.databases()]
     indexes = read_indexes(old_shards, databases)
@@ -61,10 +61,10 @@ def forecast(client, old_shards, shards, now):
 
 
 def read_indexes(old_shards, databases):
-    # type: (List[Shard], List[str]) -> Indexes
+    # type: (list[Shard], list[str]) -> Indexes
     """Read the series and column names of these databases from the shards' files."""
     contents = {}
-    unmigratable = set()  # type: Set[Series]
+    unmigratable = set()  # type: set[Series]
     for shard in old_shards:
         keys = keys_from(os_path(shard["path"]), COLUMN_PREFIX)
         listed = {(database, name) for database, name in _split_keys(keys, SERIES_PREFIX) if database in databases}
@@ -87,7 +87,7 @@ def read_indexes(old_shards, databases):
 
 
 def expected_errors(unmigratable):
-    # type: (List[Series]) -> List[str]
+    # type: (list[Series]) -> list[str]
     """Return parts of the lines that 0.8 logs for these series."""
     # It fails to parse a name, or looks for what it has made of the name.
     fragments = [u"Problem migrating series "]
@@ -99,7 +99,7 @@ def expected_errors(unmigratable):
 
 
 def _split_keys(keys, prefix):
-    # type: (List[bytes], bytes) -> List[Tuple[str, str]]
+    # type: (list[bytes], bytes) -> list[tuple[str, str]]
     """Return the database and the rest of each key with a prefix."""
     pairs = []
     for key in keys:
@@ -110,7 +110,7 @@ def _split_keys(keys, prefix):
 
 
 def _may_have_points(client, series):
-    # type: (Any, Series) -> bool
+    # type: (t.Any, Series) -> bool
     """Return False only for a series with a backslash or a quote in its name that a query shows as empty."""
     # A tilde hides a series from regular expressions.
     if u"~" in series.name:
@@ -124,7 +124,7 @@ def _may_have_points(client, series):
 
 
 def _future_points(client, databases, start, end):
-    # type: (Any, List[str], int, int) -> List[Dict[str, Any]]
+    # type: (t.Any, list[str], int, int) -> list[dict[str, t.Any]]
     """Return the series that have points between two times in seconds, and how many.
 
     The migration leaves those out, because its query ends at the present time.
@@ -144,7 +144,7 @@ def _future_points(client, databases, start, end):
 
 
 def _tables_in(client, database, period):
-    # type: (Any, str, str) -> Iterator[Dict[str, Any]]
+    # type: (t.Any, str, str) -> t.Iterator[dict[str, t.Any]]
     """Yield the rows of each series in a period. A limit applies to each series, so only a few share a response."""
     first_rows = client.query(database, u"select * from /.*/ {0} limit 1".format(period))
     names = sorted({table["name"] for table in first_rows})

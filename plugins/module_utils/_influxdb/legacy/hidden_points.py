@@ -16,7 +16,7 @@ __metaclass__ = type
 
 import collections
 
-from ..._typing import Any, List  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from .fingerprint_counts import SECOND, one_of
 
 PROBES = 5
@@ -27,14 +27,14 @@ Point = collections.namedtuple("Point", ["migrated_at", "series", "moment", "old
 
 
 def probes(points):
-    # type: (List[Point]) -> List[Point]
+    # type: (list[Point]) -> list[Point]
     """Return the point that was migrated first, and a few at even distances."""
     distance = (len(points) + PROBES - 1) // PROBES
     return sorted(points)[::distance]
 
 
 def is_returned(client, database, point, beside):
-    # type: (Any, str, Point, List[str]) -> bool
+    # type: (t.Any, str, Point, list[str]) -> bool
     """Return whether a query returns a point, if it also names the series beside."""
     microseconds = round(point.moment * SECOND)
     template = u"select * from {0} where time > {1:.0f}u and time < {2:.0f}u limit 1"

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 from operator import itemgetter
 
-from ..._typing import Any, Dict, List  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..._version_rules.influxdb import SHARD_SPACES
 from .client import parse_version, require_legacy
 from .log import MigrationLog, RotatingLog
@@ -22,11 +22,11 @@ TERMS = (("shortTerm", "short_term"), ("longTerm", "long_term"))
 
 
 def read_legacy(client, params):
-    # type: (Any, Dict[str, Any]) -> Dict[str, Any]
+    # type: (t.Any, dict[str, t.Any]) -> dict[str, t.Any]
     """Return the version and the parts in params["gather"]."""
     version = client.version()
     require_legacy(version)
-    parts = {}  # type: Dict[str, Any]
+    parts = {}  # type: dict[str, t.Any]
     for part in params["gather"]:
         if part == "metadata":
             parts[part] = _metadata(client, version)
@@ -38,7 +38,7 @@ def read_legacy(client, params):
 
 
 def _metadata(client, version):
-    # type: (Any, str) -> Dict[str, Any]
+    # type: (t.Any, str) -> dict[str, t.Any]
     databases = client.databases()
     has_spaces = SHARD_SPACES.applies_to(parse_version(version))
     return {
@@ -51,7 +51,7 @@ def _metadata(client, version):
 
 
 def shards_of(listing):
-    # type: (Any) -> List[Dict[str, Any]]
+    # type: (t.Any) -> list[dict[str, t.Any]]
     """Convert the result of Client.shards() of either version, and sort it by id. start and end are in seconds."""
     shards = _shards_of_0_7(listing) if isinstance(listing, dict) else listing
     return [
@@ -68,7 +68,7 @@ def shards_of(listing):
 
 
 def _shards_of_0_7(listing):
-    # type: (Dict[str, Any]) -> List[Dict[str, Any]]
+    # type: (dict[str, t.Any]) -> list[dict[str, t.Any]]
     """Return 0.7's shards as 0.8 would list them. They belong to no single database."""
     shards = []
     for term, space in TERMS:
@@ -78,7 +78,7 @@ def _shards_of_0_7(listing):
 
 
 def _storage(data_dir, log_file):
-    # type: (str, str) -> Dict[str, Any]
+    # type: (str, str) -> dict[str, t.Any]
     """Return what the data directory holds, and whether the log shows a running migration."""
     storage = Storage(data_dir)
     # Rotated logs are read only if a migration may be running.

@@ -27,8 +27,8 @@ import io
 import os
 import struct
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.paths import list_dir
-from ..._typing import Any, Callable, Iterator, List, Optional, Tuple  # noqa: F401
 from ..formats import snappy
 from ..formats.errors import parsing
 
@@ -59,7 +59,7 @@ Entry = collections.namedtuple("Entry", ["key", "rank", "value"])
 
 
 def read(directory, function, logged=b""):
-    # type: (str, Callable[[Reader], Any], bytes) -> Any
+    # type: (str, t.Callable[[Reader], t.Any], bytes) -> t.Any
     """Return what a function makes of a directory's Reader. Of a log, only batches that contain logged are parsed."""
     for _attempt in range(ATTEMPTS - 1):
         try:
@@ -72,7 +72,7 @@ def read(directory, function, logged=b""):
 
 
 def keys_from(directory, first):
-    # type: (str, bytes) -> List[bytes]
+    # type: (str, bytes) -> list[bytes]
     """Return the sorted keys that have a value, from first on.
 
     They must all begin with first without its last byte, as those from 0.7's index prefixes on do.
@@ -86,8 +86,8 @@ class Reader(object):
 
     def __init__(self, directory, logged):
         # type: (str, bytes) -> None
-        self._tables = []  # type: List[_Table]
-        self._logged = []  # type: List[Entry]
+        self._tables = []  # type: list[_Table]
+        self._logged = []  # type: list[Entry]
         for name in list_dir(directory):
             path = os.path.join(directory, name)
             if name.endswith((".ldb", ".sst")):
@@ -98,7 +98,7 @@ class Reader(object):
         self._logged.sort()
 
     def between(self, first, end=None):
-        # type: (bytes, Optional[bytes]) -> Iterator[Entry]
+        # type: (bytes, t.Optional[bytes]) -> t.Iterator[Entry]
         """Yield the current entries with a value in order, from the key first up to, but without, end."""
         sources = [_entries_from(self._logged, first)]
         for table in self._tables:
@@ -131,12 +131,12 @@ class _Table(object):
 
     def unload(self):
         # type: () -> None
-        self._index = []  # type: List[Tuple[bytes, bytearray]]
+        self._index = []  # type: list[tuple[bytes, bytearray]]
         self._block_number = -1
-        self._block = []  # type: List[Entry]
+        self._block = []  # type: list[Entry]
 
     def entries_from(self, first):
-        # type: (bytes) -> Iterator[Entry]
+        # type: (bytes) -> t.Iterator[Entry]
         if not self._index:
             self._index = self._read_index()
         for number in range(bisect.bisect_left(self._index, (first,)), len(self._index)):
@@ -148,7 +148,7 @@ class _Table(object):
                 yield entry
 
     def _read_index(self):
-        # type: () -> List[Tuple[bytes, bytearray]]
+        # type: () -> list[tuple[bytes, bytearray]]
         """Return for each block a key that none of its own exceeds, and its handle."""
         with io.open(self._path, "rb") as stream, parsing(self._path):
             file_size = stream.seek(0, os.SEEK_END)
@@ -164,7 +164,7 @@ class _Table(object):
             return [(key[:-TAG_BYTES], handle) for key, handle in _block_entries(stream, footer[position:])]
 
     def _read_entries(self, handle):
-        # type: (bytearray) -> List[Entry]
+        # type: (bytearray) -> list[Entry]
         entries = []
         with io.open(self._path, "rb") as stream, parsing(self._path):
             # In a table, every key ends with its tag.
@@ -175,7 +175,7 @@ class _Table(object):
 
 
 def _entries_from(entries, first):
-    # type: (List[Entry], bytes) -> Iterator[Entry]
+    # type: (list[Entry], bytes) -> t.Iterator[Entry]
     """Yield the entries of a sorted list from a key on, without copying the list."""
     position = bisect.bisect_left(entries, (first,))
     while position < len(entries):
@@ -184,7 +184,7 @@ def _entries_from(entries, first):
 
 
 def _read_block(stream, handle):
-    # type: (Any, bytearray) -> bytearray
+    # type: (t.Any, bytearray) -> bytearray
     """Return the uncompressed block whose offset and size are in handle."""
     offset, position = snappy.varint(handle, 0)
     stream.seek(offset)
@@ -198,7 +198,7 @@ def _read_block(stream, handle):
 
 
 def _block_entries(stream, handle):
-    # type: (Any, bytearray) -> Iterator[Tuple[bytes, bytearray]]
+    # type: (t.Any, bytearray) -> t.Iterator[tuple[bytes, bytearray]]
     """Yield the keys and values of a table's block."""
     block = _read_block(stream, handle)
     # After the entries come the offsets of the restart points, and then their count.
@@ -219,7 +219,7 @@ def _block_entries(stream, handle):
 
 
 def _log_entries(stream, wanted):
-    # type: (Any, bytes) -> Iterator[Entry]
+    # type: (t.Any, bytes) -> t.Iterator[Entry]
     """Yield the entries in those complete batches of a log that contain the wanted bytes."""
     batch = bytearray()
     while True:
@@ -242,7 +242,7 @@ def _log_entries(stream, wanted):
 
 
 def _batch_entries(batch):
-    # type: (bytearray) -> Iterator[Entry]
+    # type: (bytearray) -> t.Iterator[Entry]
     """Yield the entries of a batch. An entry is its type, its key and, unless it is a deletion, its value."""
     first_sequence, count = struct.unpack("<QI", bytes(batch[:BATCH_HEADER_BYTES]))
     position = BATCH_HEADER_BYTES

@@ -25,8 +25,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.paths import list_dir, os_path, status, unreadable
-from ..._typing import Dict, List, Optional, Set  # noqa: F401
 from .storage import MARKER, OLD
 
 LINE = re.compile(r"^\[[^\]]+\] \[(?P<level>[A-Z]+)\] \((?P<source>\S+)\) (?P<text>.*)$")
@@ -61,8 +61,8 @@ class Attempt(object):
 
     def __init__(self):
         # type: () -> None
-        self.databases = set()  # type: Set[str]
-        self.errors = []  # type: List[str]
+        self.databases = set()  # type: set[str]
+        self.errors = []  # type: list[str]
         self.unrelated = 0
         self.given_up = False
 
@@ -75,8 +75,8 @@ class Run(object):
 
     def __init__(self):
         # type: () -> None
-        self.last = None  # type: Optional[str]
-        self.errors = []  # type: List[str]
+        self.last = None  # type: t.Optional[str]
+        self.errors = []  # type: list[str]
 
 
 class MigrationLog(object):
@@ -93,11 +93,11 @@ class MigrationLog(object):
         self.exists = False
         self.is_usable = False
         self.begun = 0
-        self.run = None  # type: Optional[Run]
-        self.attempts = {}  # type: Dict[str, Attempt]
+        self.run = None  # type: t.Optional[Run]
+        self.attempts = {}  # type: dict[str, Attempt]
         self._position = 0
-        self._current = None  # type: Optional[Attempt]
-        self._pending_errors = []  # type: List[_PendingError]
+        self._current = None  # type: t.Optional[Attempt]
+        self._pending_errors = []  # type: list[_PendingError]
 
     def update(self):
         # type: () -> None
@@ -120,14 +120,14 @@ class MigrationLog(object):
                 raise unreadable(self.path, error)
 
     def is_running(self, marks):
-        # type: (Dict[str, bool]) -> Optional[bool]
+        # type: (dict[str, bool]) -> t.Optional[bool]
         """Return whether the migration is running, or None if the log does not show it."""
         if not self.is_usable:
             return None
         return not self.has_ended(marks)
 
     def has_ended(self, marks):
-        # type: (Dict[str, bool]) -> bool
+        # type: (dict[str, bool]) -> bool
         """Return whether no migration began, or it finished the lowest shard, or it failed before the first.
 
         marks: whether each 0.7 shard on disk is marked.
@@ -220,7 +220,7 @@ class RotatingLog(MigrationLog):
         # type: (str, str) -> None
         super(RotatingLog, self).__init__(path)
         self._since = _earliest_modification(path, data_dir) - DAY
-        self._already_read = set()  # type: Set[_RotatedFile]
+        self._already_read = set()  # type: set[_RotatedFile]
 
     def update(self):
         # type: () -> None
@@ -236,7 +236,7 @@ class RotatingLog(MigrationLog):
         super(RotatingLog, self).update()
 
     def _unread_rotated_files(self):
-        # type: () -> List[_RotatedFile]
+        # type: () -> list[_RotatedFile]
         """Return the rotated files that are recent enough and were not read yet, oldest first."""
         directory, log_name = os.path.split(os_path(self.path))
         recent = set()

@@ -19,12 +19,12 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
 from ..._host import links
 from ..._host.files import remove_entry
 from ..._host.paths import list_dir, os_path, path_text
 from ..._text import plural
-from ..._typing import Any, Dict, List  # noqa: F401
 from .log import RotatingLog
 from .storage import OLD, Storage, describe_shard, file_sizes
 
@@ -64,7 +64,7 @@ class MigratedShards(object):
         self._changed = False
 
     def look(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the removable shards. reason and refusal are None if removal is safe."""
         reason = None
         refusal = None
@@ -78,22 +78,22 @@ class MigratedShards(object):
         return dict(self._result(changed=False, removed=[]), reason=reason, refusal=refusal)
 
     def remove(self, check_mode):
-        # type: (bool) -> Dict[str, Any]
+        # type: (bool) -> dict[str, t.Any]
         """Remove all migrated shards, or raise FleetError before any change if one is unsafe to remove."""
         self._require_safe()
         shards = self._removable()
-        removed = []  # type: List[str]
+        removed = []  # type: list[str]
         if not check_mode:
             removed = self._remove_all(shards)
         return self._result(changed=bool(shards), removed=removed)
 
     def _removable(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return the leftovers of an interrupted removal, then the marked shards, each in descending order."""
         return self._leftovers + [shard for shard in reversed(self._shards) if shard["marked"]]
 
     def _result(self, changed, removed):
-        # type: (bool, List[str]) -> Dict[str, Any]
+        # type: (bool, list[str]) -> dict[str, t.Any]
         sizes = sorted((shard["id"], shard["bytes"]) for shard in self._removable())
         return {
             "changed": changed,
@@ -105,9 +105,9 @@ class MigratedShards(object):
     # Removal
 
     def _remove_all(self, shards):
-        # type: (List[Dict[str, Any]]) -> List[str]
+        # type: (list[dict[str, t.Any]]) -> list[str]
         """Remove the shards in order, and return their ids. A failure lists those that were removed before it."""
-        removed = []  # type: List[str]
+        removed = []  # type: list[str]
         for shard in shards:
             try:
                 self._move_aside_and_remove(os_path(shard["path"]))
@@ -214,24 +214,24 @@ class MigratedShards(object):
 
 
 def _subdirectories(directory):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the subdirectories in descending order, without symlinks."""
     paths = [os.path.join(directory, name) for name in reversed(list_dir(directory))]
     return [path for path in paths if os.path.isdir(path) and not os.path.islink(path)]
 
 
 def _has_data(shard):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether a shard has a data file that is not empty."""
     return any(size and name.endswith(DATA_FILES) for name, size in file_sizes(os_path(shard["path"])))
 
 
 def _failure(reason, message, expected, **facts):
-    # type: (str, str, str, Any) -> FleetError
+    # type: (str, str, str, t.Any) -> FleetError
     """Return an error with the remedy for its reason."""
     return FleetError(message, expected, REMEDIES[reason], reason=reason, **facts)
 
 
 def _path_list(names):
-    # type: (List[str]) -> str
+    # type: (list[str]) -> str
     return name_list([path_text(name) for name in names], SHOWN)

@@ -21,10 +21,10 @@ from functools import partial
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
 from ..._host.progress import speed
 from ..._text import byte_size, plural
-from ..._typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401
 from ..._version_rules.influxdb import MIGRATING_VERSIONS, V0_7
 from .client import ARGUMENTS, STILL_0_7, parse_version
 from .forecast import LEAD, Series, expected_errors, read_indexes  # noqa: F401 (read by type comments)
@@ -100,7 +100,7 @@ class Migration(object):
     """The migration of one node. Each cluster member migrates its own shards."""
 
     def __init__(self, client, params, clock, sleep):
-        # type: (Any, Dict[str, Any], Callable[[], float], Callable[[float], Any]) -> None
+        # type: (t.Any, dict[str, t.Any], t.Callable[[], float], t.Callable[[float], t.Any]) -> None
         self._client = client
         self._pause = go_duration(params["pause"])
         self._may_start = params["start"]
@@ -113,7 +113,7 @@ class Migration(object):
         self._sleep = sleep
         self._began = clock()
         # Whether this call has started the migration (True) or only waits for it (False). None before start().
-        self._started = None  # type: Optional[bool]
+        self._started = None  # type: t.Optional[bool]
         # How many migrations the log shows once the awaited one has begun.
         self._awaited_count = 0
         self._marks = self._storage.marks()
@@ -122,7 +122,7 @@ class Migration(object):
         self._log = RotatingLog(params["log_file"], params["data_dir"])
 
     def ensure(self, limit, check_mode):
-        # type: (float, bool) -> Dict[str, Any]
+        # type: (float, bool) -> dict[str, t.Any]
         """Migrate and verify every 0.7 shard within limit seconds. A failure includes the progress."""
         try:
             return self._ensure(limit, check_mode)
@@ -132,7 +132,7 @@ class Migration(object):
             raise
 
     def _ensure(self, limit, check_mode):
-        # type: (float, bool) -> Dict[str, Any]
+        # type: (float, bool) -> dict[str, t.Any]
         self._storage.require()
         version = self._client.version()
         if check_mode and parse_version(version)[:2] == V0_7.series:
@@ -153,7 +153,7 @@ class Migration(object):
         if self._marks:
             self._require_log()
 
-        warnings = []  # type: List[str]
+        warnings = []  # type: list[str]
         is_due = bool(self._unmarked())
         if is_due and self._may_start:
             self._verify()
@@ -177,7 +177,7 @@ class Migration(object):
         return not self._may_start and self._clock() - ended_at < POLL_GAP
 
     def _conclude(self, has_waited, check_mode):
-        # type: (bool, bool) -> List[str]
+        # type: (bool, bool) -> list[str]
         """Verify a migration that has marked every shard, and return warnings. What force accepts stays accepted."""
         self._verify()
         if has_waited and not check_mode:
@@ -188,7 +188,7 @@ class Migration(object):
         return warnings
 
     def _retention_warnings(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Warn of each shard space with a limited retention, if force has skipped the check of its points."""
         if not self._is_forced:
             return []
@@ -221,7 +221,7 @@ class Migration(object):
             self._sleep(min(self._interval, left))
 
     def progress(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the shards and bytes that are migrated, the current shard, and the speed."""
         marked = self._marked()
         # Sizes are those at the beginning: the shards shrink a little while the server reads them.
@@ -271,15 +271,15 @@ class Migration(object):
         return is_accepted
 
     def _unmarked(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return sorted(shard_id for shard_id, is_marked in self._marks.items() if not is_marked)
 
     def _marked(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return sorted(shard_id for shard_id, is_marked in self._marks.items() if is_marked)
 
     def _result(self, changed):
-        # type: (bool) -> Dict[str, Any]
+        # type: (bool) -> dict[str, t.Any]
         due = sorted(set(self._marks) - set(self._marked_before))
         return {
             "changed": changed,
@@ -334,13 +334,13 @@ class Migration(object):
             )
 
     def _check_points(self, checks_spaces, is_past=False):
-        # type: (bool, bool) -> List[str]
+        # type: (bool, bool) -> list[str]
         """Read each old shard once. Refuse future points and those that the spaces lose, and return warnings."""
         databases = [to_text(name) for name in self._client.databases()]
         placement = None
         if checks_spaces:
             placement = Placement(self._client, databases, self._storage.marker_times(), self._clock())
-        future = set()  # type: Set[Series]
+        future = set()  # type: set[Series]
         for shard in self._storage.old_shards():
             select = partial(placement.select, shard["id"]) if placement else None
             future_from = None
@@ -442,7 +442,7 @@ class Migration(object):
             raise _failure("log-errors", message, "no errors, because the server also marks failed shards", lines=lines)
 
     def _error_lines(self, shard_ids):
-        # type: (List[str]) -> List[str]
+        # type: (list[str]) -> list[str]
         """Return the logged errors of these shards. With skip_unmigratable, those that it explains are left out."""
         lines = []
         for shard_id in shard_ids:
@@ -460,25 +460,25 @@ class Migration(object):
         return unexpected
 
     def _unmigratable(self, shards):
-        # type: (List[Dict[str, Any]]) -> List[Series]
+        # type: (list[dict[str, t.Any]]) -> list[Series]
         """Return the series in these old shards that 0.8 does not migrate."""
         databases = [to_text(name) for name in self._client.databases()]
         return read_indexes(shards, databases).unmigratable
 
 
 def _failure(reason, message, expected, **facts):
-    # type: (str, str, str, Any) -> FleetError
+    # type: (str, str, str, t.Any) -> FleetError
     """Return an error with the remedy for its reason."""
     return FleetError(message, expected, REMEDIES[reason], reason=reason, **facts)
 
 
 def _series_list(all_series):
-    # type: (List[Series]) -> str
+    # type: (list[Series]) -> str
     return name_list([u"{0} (database {1})".format(series.name, series.database) for series in all_series])
 
 
 def _quote_lines(lines):
-    # type: (List[str]) -> str
+    # type: (list[str]) -> str
     """Return the first log lines as the end of a message, after a colon. Without lines, return ""."""
     if not lines:
         return ""

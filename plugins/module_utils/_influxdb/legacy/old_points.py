@@ -17,8 +17,8 @@ import struct
 
 from ansible.module_utils.common.text.converters import to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.paths import os_path
-from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401
 from . import leveldb
 from .fingerprint_counts import SECOND
 from .forecast import COLUMN_PREFIX, SERIES_PREFIX, UNMIGRATABLE, Series
@@ -37,7 +37,7 @@ OldPoints = collections.namedtuple("OldPoints", ["first_times", "future"])
 
 
 def read_points(shard, databases, select, future_from):
-    # type: (Dict[str, Any], List[str], Optional[Callable[[List[Series]], List[Series]]], Optional[float]) -> OldPoints
+    # type: (dict[str, t.Any], list[str], t.Optional[t.Callable[[list[Series]], list[Series]]], t.Optional[float]) -> OldPoints
     """Read the migratable series of a shard in one pass. Its log costs up to a second, and a column milliseconds.
 
     select returns the series whose first times are wanted. future_from is a Unix time. None skips either part.
@@ -46,7 +46,7 @@ def read_points(shard, databases, select, future_from):
     def collect(reader):
         # type: (leveldb.Reader) -> OldPoints
         columns = _columns(reader, databases)
-        wanted = set()  # type: Set[Series]
+        wanted = set()  # type: set[Series]
         if select:
             listed = sorted({series for _column_id, series in columns})
             wanted.update(select(listed))
@@ -68,7 +68,7 @@ def read_points(shard, databases, select, future_from):
 
 
 def _ends_before(reader, columns, moment):
-    # type: (leveldb.Reader, List[Tuple[bytes, Series]], float) -> bool
+    # type: (leveldb.Reader, list[tuple[bytes, Series]], float) -> bool
     """Return whether a sample of the columns shows a shard of a usual span that ends before a time."""
     step = max(1, len(columns) // SAMPLE)
     end = None
@@ -84,7 +84,7 @@ def _ends_before(reader, columns, moment):
 
 
 def _first_time(reader, column_id, since=None):
-    # type: (leveldb.Reader, bytes, Optional[float]) -> Optional[float]
+    # type: (leveldb.Reader, bytes, t.Optional[float]) -> t.Optional[float]
     """Return the Unix time of a column's first point, or of its first since a time."""
     start = b"" if since is None else TIME.pack(EPOCH + int(since * SECOND))
     entry = next(reader.between(column_id + start, column_id + END_OF_TIME), None)
@@ -95,7 +95,7 @@ def _first_time(reader, column_id, since=None):
 
 
 def _columns(reader, databases):
-    # type: (leveldb.Reader, List[str]) -> List[Tuple[bytes, Series]]
+    # type: (leveldb.Reader, list[str]) -> list[tuple[bytes, Series]]
     """Return id and series of each column, in the order of their keys."""
     columns = []
     unmigratable = set()

@@ -14,9 +14,9 @@ __metaclass__ = type
 
 import collections
 
-from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
+from ... import _annotations as t
 
-Table = Dict[str, Any]
+Table = t.Dict[str, t.Any]
 
 PAGE = 20000
 """The most rows of one series in one response."""
@@ -26,7 +26,7 @@ Range = collections.namedtuple("Range", ["start", "end", "expected_rows"])
 
 
 def within(start, end):
-    # type: (Optional[int], int) -> str
+    # type: (t.Optional[int], int) -> str
     """Return the condition for the times before end, from the microsecond before start on."""
     # The server supports only > and <, and treats both as inclusive.
     lower = u"" if start is None else u"time > {0}u and ".format(start - 1)
@@ -34,14 +34,14 @@ def within(start, end):
 
 
 def is_within(row, start, end):
-    # type: (List[Any], Optional[int], int) -> bool
+    # type: (list[t.Any], t.Optional[int], int) -> bool
     """Return whether a row meets the condition of within()."""
     moment = row[0]
     return (start is None or moment >= start - 1) and moment < end
 
 
 def read_tables(client, database, regex, whole, bucket_start):
-    # type: (Any, str, str, Range, Optional[int]) -> Iterator[Table]
+    # type: (t.Any, str, str, Range, t.Optional[int]) -> t.Iterator[Table]
     """Yield the tables of a range in time order, halving it until no response is cut off by its limit."""
     pending = [whole]
     while pending:
@@ -68,7 +68,7 @@ def read_tables(client, database, regex, whole, bucket_start):
 
 
 def _query_page(client, database, statement, expected_rows):
-    # type: (Any, str, str, int) -> Optional[List[Table]]
+    # type: (t.Any, str, str, int) -> t.Optional[list[Table]]
     """Return the tables of a query, or None if they do not fit into a page or are not expected to."""
     if expected_rows >= PAGE:
         return None

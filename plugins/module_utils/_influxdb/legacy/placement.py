@@ -21,8 +21,8 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
-from ..._typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401
 from .forecast import Series  # noqa: F401 (read by type comments)
 from .hidden_points import Point, is_returned, probes
 from .shard_regex import EVERYTHING, matches, shape
@@ -39,7 +39,7 @@ that leave its space open."""
 
 
 def catch_all_warnings(server_spaces):
-    # type: (List[Dict[str, Any]]) -> List[str]
+    # type: (list[dict[str, t.Any]]) -> list[str]
     """Warn of the databases in which one write can make the server create the space default."""
     exposed = {space["database"] for space in server_spaces}
     for space in server_spaces:
@@ -58,7 +58,7 @@ class Placement(object):
     """Collects the first points of the old shards, and judges them. marker_times are by the id of the shard."""
 
     def __init__(self, client, databases, marker_times, now):
-        # type: (Any, List[str], Dict[str, float], float) -> None
+        # type: (t.Any, list[str], dict[str, float], float) -> None
         spaces = ordered(client.spaces())
         shards = client.shards()
         self._databases = {name: _Database(client, name, spaces, shards) for name in databases}
@@ -66,11 +66,11 @@ class Placement(object):
         self._now = now
 
     def select(self, old_shard_id, listed):
-        # type: (str, List[Series]) -> List[Series]
+        # type: (str, list[Series]) -> list[Series]
         """Return those series of an old shard that may expire, and a sample of the others if it is migrated."""
         sample_size = SAMPLE if old_shard_id in self._marker_times else 0
         selected = []
-        counts = collections.defaultdict(int)  # type: Dict[Tuple[str, ...], int]
+        counts = collections.defaultdict(int)  # type: dict[tuple[str, ...], int]
         for series in listed:
             route = self._databases[series.database].route(series.name)
             group = (series.database,) + tuple(space["name"] for space in route.spaces + route.hidden)
@@ -81,7 +81,7 @@ class Placement(object):
         return selected
 
     def add(self, old_shard_id, first_times):
-        # type: (str, Dict[Series, float]) -> None
+        # type: (str, dict[Series, float]) -> None
         migrated_at = min(self._now, self._marker_times.get(old_shard_id, self._now))
         for series, moment in first_times.items():
             database = self._databases[series.database]
@@ -91,7 +91,7 @@ class Placement(object):
                 database.add_migrated_point(point, self._now)
 
     def require_kept(self, is_past):
-        # type: (bool) -> List[str]
+        # type: (bool) -> list[str]
         """Fail if points are, or would be, hidden or deleted. Return warnings.
 
         is_past: the migration ended before this task, so a retention may have been shortened on purpose since.
@@ -116,21 +116,21 @@ class _Database(object):
     """Collects what the spaces of one database do to its old points."""
 
     def __init__(self, client, name, spaces, shards):
-        # type: (Any, str, List[Dict[str, Any]], List[Dict[str, Any]]) -> None
+        # type: (t.Any, str, list[dict[str, t.Any]], list[dict[str, t.Any]]) -> None
         self._client = client
         self._name = to_native(name)
         self._spaces = of_database(spaces, name)
         self._shards = of_database(shards, name)
-        self._routes = {}  # type: Dict[str, _Route]
+        self._routes = {}  # type: dict[str, _Route]
         # The oldest time, by the names of space and series.
-        self._expired = {}  # type: Dict[Tuple[str, str], float]
-        self._unreadable = set()  # type: Set[str]
+        self._expired = {}  # type: dict[tuple[str, str], float]
+        self._unreadable = set()  # type: set[str]
         # By the names of the space that should hold them, and of a later one that may.
-        self._suspects = collections.defaultdict(list)  # type: Dict[Tuple[str, str], List[Point]]
-        self._live_owners = None  # type: Optional[Dict[str, Optional[str]]]
-        self._lost_series = set()  # type: Set[str]
-        self._lost_shards = set()  # type: Set[str]
-        self._unexplained_series = set()  # type: Set[str]
+        self._suspects = collections.defaultdict(list)  # type: dict[tuple[str, str], list[Point]]
+        self._live_owners = None  # type: t.Optional[dict[str, t.Optional[str]]]
+        self._lost_series = set()  # type: set[str]
+        self._lost_shards = set()  # type: set[str]
+        self._unexplained_series = set()  # type: set[str]
 
     def route(self, series):
         # type: (str) -> _Route
@@ -180,7 +180,7 @@ class _Database(object):
                     self._unexplained_series.add(point.series)
 
     def _is_hidden(self, point, holder):
-        # type: (Point, str) -> Optional[bool]
+        # type: (Point, str) -> t.Optional[bool]
         """Return whether a point is only in the later space holder, or None if that is unknown."""
         if is_returned(self._client, self._name, point, beside=[]):
             return False
@@ -270,9 +270,9 @@ class _Database(object):
 
 
 def _route(series, spaces):
-    # type: (str, List[Dict[str, Any]]) -> _Route
+    # type: (str, list[dict[str, t.Any]]) -> _Route
     candidates = []
-    unreadable = []  # type: List[str]
+    unreadable = []  # type: list[str]
     for index, space in enumerate(spaces):
         is_match = matches(space["regex"], series)
         if is_match is None:
@@ -285,12 +285,12 @@ def _route(series, spaces):
 
 
 def _owner_of(route):
-    # type: (_Route) -> Optional[str]
+    # type: (_Route) -> t.Optional[str]
     """Return the name of the only space that a series may go to."""
     return route.spaces[0]["name"] if len(route.spaces) == 1 else None
 
 
 def _is_expired(space, moment, now):
-    # type: (Dict[str, Any], float, float) -> bool
+    # type: (dict[str, t.Any], float, float) -> bool
     """Return whether the server deletes a point. It deletes whole shards, by their end (GetExpiredShards)."""
     return expires_within(space, now - moment) and expires_within(space, now - shard_end(space, moment))

@@ -10,17 +10,17 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import container_to_text
 
-from ..._typing import Any, Dict, List  # noqa: F401
+from ... import _annotations as t
 from .fingerprint_counts import SECOND, shard_spaces
 from .info import shards_of
 from .shard_space import FOREVER, duration, space_of_series
 
-Bucket = Dict[str, Any]
-Shard = Dict[str, Any]
+Bucket = t.Dict[str, t.Any]
+Shard = t.Dict[str, t.Any]
 
 
 def add_expiry(client, buckets):
-    # type: (Any, List[Bucket]) -> None
+    # type: (t.Any, list[Bucket]) -> None
     """Give buckets an expiry: {series: when its first and its last shard in the bucket expire, in microseconds}.
 
     Only a baseline gets it. Data that 0.7 kept forever and a new shard space removes is a loss.

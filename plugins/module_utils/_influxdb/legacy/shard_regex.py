@@ -22,10 +22,10 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ... import _annotations as t
 from ..._errors import FleetError
-from ..._typing import Callable, FrozenSet, List, Optional, Set  # noqa: F401
 
-Characters = Optional[FrozenSet[int]]  # code points, or None for any character
+Characters = t.Optional[t.FrozenSet[int]]  # code points, or None for any character
 
 UNSUPPORTED_IN_GO = re.compile(r"\(\?(?:[=!(#]|<[=!]|P=)|\\[1-9Z]")
 """Look-arounds, conditionals, comments and backreferences, which Python supports and Go does not."""
@@ -96,7 +96,7 @@ def query_regex(regex):
 
 
 def matches(regex, name):
-    # type: (str, str) -> Optional[bool]
+    # type: (str, str) -> t.Optional[bool]
     """Return whether the server would match a series name, or None if Python may read the expression differently."""
     pattern = parts_of(regex)
     folds_unicode = pattern.ignores_case and NON_ASCII.search(pattern.text)
@@ -178,7 +178,7 @@ def relation(first, second):
 
 
 def shape(regex):
-    # type: (str) -> Optional[Shape]
+    # type: (str) -> t.Optional[Shape]
     """Parse an expression. Return None if it cannot be compared."""
     pattern = parts_of(regex)
     if MATCHES_EVERYTHING.match(pattern.text):
@@ -207,7 +207,7 @@ def shape(regex):
 
 
 def _strip(tokens, index, kind):
-    # type: (List[_Token], int, str) -> bool
+    # type: (list[_Token], int, str) -> bool
     """Remove the first (index 0) or last (-1) token if it is of a kind, and return whether it was."""
     if tokens and tokens[index].kind == kind:
         del tokens[index]
@@ -216,7 +216,7 @@ def _strip(tokens, index, kind):
 
 
 def _tokenize(pattern):
-    # type: (Pattern) -> Optional[List[_Token]]
+    # type: (Pattern) -> t.Optional[list[_Token]]
     """Return the tokens of a pattern, or None if it has any other syntax."""
     tokens = []
     position = 0
@@ -246,7 +246,7 @@ def _characters(syntax, text, ignores_case):
 
 
 def _class_code_points(text):
-    # type: (str) -> Set[int]
+    # type: (str) -> set[int]
     """Return the code points of a class, given without its brackets."""
     code_points = set()
     for match in CLASS_ITEM.finditer(text):
@@ -258,7 +258,7 @@ def _class_code_points(text):
 
 
 def _covers(general, specific):
-    # type: (Shape, Shape) -> Optional[bool]
+    # type: (Shape, Shape) -> t.Optional[bool]
     """Return whether the first shape matches every name that the second does; None if that is unknown."""
     if general.start and not specific.start:
         return False
@@ -296,7 +296,7 @@ def _intersect(first, second):
 
 
 def _fits_somewhere(inner, outer, agree):
-    # type: (Shape, Shape, Callable[[Characters, Characters], bool]) -> bool
+    # type: (Shape, Shape, t.Callable[[Characters, Characters], bool]) -> bool
     """Return whether inner can be laid over outer so that agree(outer's set, inner's set) holds at each position.
 
     Only the offsets that inner's anchors allow are tried.

@@ -27,16 +27,16 @@ from fractions import Fraction
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list
 from ..._text import plural
-from ..._typing import Any, Callable, Dict, List, Optional, Tuple, Union  # noqa: F401
 from ..._version_rules.influxdb import CHANGES_SHARD_SPACES, SHARD_SPACES
 from .client import parse_version, require_legacy, segment
 from .shard_regex import EVERYTHING, check_regex, parts_of, query_regex, relation, shape
 
-Finding = Dict[str, Any]
-Space = Dict[str, Any]  # with the module's field names
-SpacesByDatabase = Dict[str, Space]
+Finding = t.Dict[str, t.Any]
+Space = t.Dict[str, t.Any]  # with the module's field names
+SpacesByDatabase = t.Dict[str, Space]
 
 NAMES = (
     ("name", "name"),
@@ -55,7 +55,7 @@ DEFAULTS = {
     "shard_duration": "7d",
     "replication_factor": 1,
     "split": 1,
-}  # type: Dict[str, Any]
+}  # type: dict[str, t.Any]
 
 FOREVER = ("", "inf")
 """The retention policies without a limit."""
@@ -108,7 +108,7 @@ def duration(text, option):
 
 
 def retention(text):
-    # type: (str) -> Optional[Fraction]
+    # type: (str) -> t.Optional[Fraction]
     """Return a retention policy in microseconds, or None if it keeps data forever."""
     return None if text in FOREVER else duration(text, "retention_policy")
 
@@ -120,17 +120,17 @@ def shard_duration(text):
 
 
 def from_server(server_space):
-    # type: (Dict[str, Any]) -> Space
+    # type: (dict[str, t.Any]) -> Space
     return {name: server_space[server_name] for name, server_name in NAMES}
 
 
 def to_server(space):
-    # type: (Space) -> Dict[str, Any]
+    # type: (Space) -> dict[str, t.Any]
     return {server_name: space[name] for name, server_name in NAMES}
 
 
 def normalized(space):
-    # type: (Space) -> Tuple[Any, ...]
+    # type: (Space) -> tuple[t.Any, ...]
     """Return a key that is equal for spaces with equivalent values: 7d equals 168h, and cpu equals /cpu/."""
     return (
         parts_of(space["regex"]),
@@ -142,7 +142,7 @@ def normalized(space):
 
 
 def _are_equivalent(space, other):
-    # type: (Optional[Space], Optional[Space]) -> bool
+    # type: (t.Optional[Space], t.Optional[Space]) -> bool
     """Return whether two spaces have equivalent values, or neither exists."""
     if space is None or other is None:
         return space is None and other is None
@@ -150,7 +150,7 @@ def _are_equivalent(space, other):
 
 
 def same_length(spaces):
-    # type: (List[Space]) -> bool
+    # type: (list[Space]) -> bool
     """Return whether the spaces have one shard duration. If not, queries across them miss shards."""
     durations = {_parsed_or_text(shard_duration, space["shard_duration"]) for space in spaces}
     return len(durations) <= 1
@@ -167,7 +167,7 @@ def shard_end(space, moment):
 
 
 def _parsed_or_text(function, text):
-    # type: (Callable[[str], Optional[Fraction]], str) -> Any
+    # type: (t.Callable[[str], t.Optional[Fraction]], str) -> t.Any
     """Parse a value, or return its text if the server stores one that is rejected here."""
     try:
         return function(text)
@@ -179,7 +179,7 @@ class ShardSpace(object):
     """A named shard space, managed identically in several databases."""
 
     def __init__(self, client, databases, name):
-        # type: (Any, List[str], str) -> None
+        # type: (t.Any, list[str], str) -> None
         for part in databases + [name]:
             segment(part)  # fails for a name that cannot be sent in a URL
         self._client = client
@@ -189,7 +189,7 @@ class ShardSpace(object):
         require_legacy(self._version, SHARD_SPACES.at)
 
     def present(self, values, check_mode, force=False):
-        # type: (Dict[str, Any], bool, bool) -> Dict[str, Any]
+        # type: (dict[str, t.Any], bool, bool) -> dict[str, t.Any]
         """Create or update the space. Omitted values stay unchanged, or get the server's defaults."""
         before = self._read_existing()
         after = {database: self._wanted(database, before.get(database), values) for database in self._databases}
@@ -204,7 +204,7 @@ class ShardSpace(object):
         current = ordered(self._client.spaces())
         predicted = self._predict(current, after)
         may_expire = any(retention(space["retention_policy"]) is not None for space in updated)
-        shards = []  # type: List[Dict[str, Any]]
+        shards = []  # type: list[dict[str, t.Any]]
         if may_expire or not force:
             shards = self._client.shards()
         if not force:
@@ -224,7 +224,7 @@ class ShardSpace(object):
         return dict(self._result(before, after), warnings=warnings)
 
     def absent(self, force, check_mode):
-        # type: (bool, bool) -> Dict[str, Any]
+        # type: (bool, bool) -> dict[str, t.Any]
         """Remove the space. Without force, it must have no shards."""
         before = self._read_existing()
         if before:
@@ -242,7 +242,7 @@ class ShardSpace(object):
         return {space["database"]: space for space in namesakes if space["database"] in self._databases}
 
     def _wanted(self, database, existing, values):
-        # type: (str, Optional[Space], Dict[str, Any]) -> Space
+        # type: (str, t.Optional[Space], dict[str, t.Any]) -> Space
         """Return the requested space, or the existing one if it is equivalent."""
         base = existing or dict(DEFAULTS, regex="")
         wanted = dict(base, name=self._name, database=database, **values)
@@ -251,7 +251,7 @@ class ShardSpace(object):
         return wanted
 
     def _predict(self, current, wanted):
-        # type: (List[Space], SpacesByDatabase) -> List[Space]
+        # type: (list[Space], SpacesByDatabase) -> list[Space]
         """Return all spaces as they will be with the requested one, in evaluation order."""
         existing = []
         for space in current:
@@ -264,7 +264,7 @@ class ShardSpace(object):
         return new + existing
 
     def _result(self, before, after):
-        # type: (SpacesByDatabase, SpacesByDatabase) -> Dict[str, Any]
+        # type: (SpacesByDatabase, SpacesByDatabase) -> dict[str, t.Any]
         return {
             "changed": before != after,
             "before": [before[database] for database in self._databases if database in before],
@@ -298,7 +298,7 @@ class ShardSpace(object):
         return to_native(u"{0} of {1}".format(self._name, u", ".join(databases)))
 
     def _shards_in(self, databases):
-        # type: (SpacesByDatabase) -> List[Dict[str, Any]]
+        # type: (SpacesByDatabase) -> list[dict[str, t.Any]]
         """Return the shards of this space in some databases, as the server lists them."""
         shards = self._client.shards()
         return [shard for shard in shards if shard["spaceName"] == self._name and shard["database"] in databases]
@@ -306,7 +306,7 @@ class ShardSpace(object):
     # Refusals
 
     def _check_expiry(self, before, spaces, shards, force):
-        # type: (SpacesByDatabase, List[Space], List[Dict[str, Any]], bool) -> List[str]
+        # type: (SpacesByDatabase, list[Space], list[dict[str, t.Any]], bool) -> list[str]
         """Refuse a retention policy that deletes shards which the present one keeps. With force, return a warning."""
         now = time.time()
         expired = []
@@ -339,7 +339,7 @@ class ShardSpace(object):
             )
 
     def _refuse_hiding(self, database, current, predicted, shards):
-        # type: (str, List[Space], List[Space], List[Dict[str, Any]]) -> None
+        # type: (str, list[Space], list[Space], list[dict[str, t.Any]]) -> None
         """Refuse to take series from a space with data. Queries read a series from its first space only."""
         with_data = {shard["spaceName"] for shard in of_database(shards, database)}
         old_spaces = of_database(current, database)
@@ -379,7 +379,7 @@ class ShardSpace(object):
 
 
 def _refuse_mixed_lengths(database, current, predicted):
-    # type: (str, List[Space], List[Space]) -> None
+    # type: (str, list[Space], list[Space]) -> None
     """Refuse the change that first gives the spaces of a database different shard durations."""
     problems = _lengths_findings(database, predicted)
     if problems and not _lengths_findings(database, current):
@@ -392,12 +392,12 @@ def _refuse_mixed_lengths(database, current, predicted):
 
 
 def _lengths_findings(database, spaces):
-    # type: (str, List[Space]) -> List[Finding]
+    # type: (str, list[Space]) -> list[Finding]
     return [finding for finding in findings(spaces, [to_native(database)], None) if finding["kind"] == "lengths"]
 
 
 def _finding_warnings(predicted, check_mode):
-    # type: (List[Finding], bool) -> List[str]
+    # type: (list[Finding], bool) -> list[str]
     """Return the sorted, distinct texts of the findings that are more than information."""
     warnings = set()
     for finding in predicted:
@@ -411,7 +411,7 @@ def _finding_warnings(predicted, check_mode):
 
 
 def require_valid(client, spaces):
-    # type: (Any, List[Space]) -> None
+    # type: (t.Any, list[Space]) -> None
     """Reject values that the server would misread or reject with an unclear error. 0.7 can be asked too."""
     databases = client.databases()
     for space in spaces:
@@ -442,12 +442,12 @@ def require_valid(client, spaces):
 
 
 def _describe(space):
-    # type: (Optional[Space]) -> str
+    # type: (t.Optional[Space]) -> str
     return json.dumps(space, sort_keys=True) if space else "no such space"
 
 
 def _require_database(databases, database):
-    # type: (List[str], str) -> None
+    # type: (list[str], str) -> None
     if to_native(database) not in databases:
         raise FleetError(
             "There is no database {0}".format(to_native(database)),
@@ -461,13 +461,13 @@ def _require_database(databases, database):
 
 
 def of_database(entries, database):
-    # type: (List[Dict[str, Any]], str) -> List[Dict[str, Any]]
+    # type: (list[dict[str, t.Any]], str) -> list[dict[str, t.Any]]
     """Return the spaces or shards of one database."""
     return [entry for entry in entries if to_text(entry["database"]) == to_text(database)]
 
 
 def read_spaces(client, database, data_age):
-    # type: (Any, Optional[str], Optional[str]) -> Dict[str, Any]
+    # type: (t.Any, t.Optional[str], t.Optional[str]) -> dict[str, t.Any]
     """Return the spaces of one database or of all, and their findings."""
     require_legacy(client.version(), SHARD_SPACES.at)
     databases = client.databases()
@@ -479,7 +479,7 @@ def read_spaces(client, database, data_age):
 
 
 def space_of_series(client, database, spaces):
-    # type: (Any, str, List[Dict[str, Any]]) -> Dict[str, str]
+    # type: (t.Any, str, list[dict[str, t.Any]]) -> dict[str, str]
     """Return {series: name of the first of the database's spaces that matches it}."""
     space_by_series = {}
     # An earlier space overwrites a later one.
@@ -490,25 +490,25 @@ def space_of_series(client, database, spaces):
 
 
 def ordered(server_spaces):
-    # type: (List[Dict[str, Any]]) -> List[Space]
+    # type: (list[dict[str, t.Any]]) -> list[Space]
     """Return the spaces with the module's field names, sorted by database and then in evaluation order."""
     spaces = [from_server(space) for space in server_spaces]
     return sorted(spaces, key=lambda space: to_text(space["database"]))
 
 
 def findings(spaces, databases, data_age):
-    # type: (List[Space], List[str], Optional[str]) -> List[Finding]
+    # type: (list[Space], list[str], t.Optional[str]) -> list[Finding]
     """Return the problems of the databases' spaces, which are in evaluation order. data_age: of the oldest data."""
     age = duration(data_age, "data_age") if data_age else None
-    all_findings = []  # type: List[Finding]
+    all_findings = []  # type: list[Finding]
     for database in databases:
         all_findings += _database_findings(database, of_database(spaces, database), age)
     return all_findings
 
 
 def _database_findings(database, spaces, data_age):
-    # type: (str, List[Space], Optional[Fraction]) -> List[Finding]
-    problems = []  # type: List[Finding]
+    # type: (str, list[Space], t.Optional[Fraction]) -> list[Finding]
+    problems = []  # type: list[Finding]
     for index, space in enumerate(spaces):
         problems += _shadowing_findings(spaces[:index], space)
         if data_age is not None and expires_within(space, data_age / MICROSECONDS["s"]):
@@ -525,7 +525,7 @@ def _database_findings(database, spaces, data_age):
 
 
 def _shadowing_findings(earlier, space):
-    # type: (List[Space], Space) -> List[Finding]
+    # type: (list[Space], Space) -> list[Finding]
     """Report the first earlier space that shadows this one completely, or else each one that may do so in part."""
     overlaps = []
     for other in earlier:
@@ -538,7 +538,7 @@ def _shadowing_findings(earlier, space):
 
 
 def _finding(finding_type, space, other=None):
-    # type: (_FindingType, Space, Optional[Space]) -> Finding
+    # type: (_FindingType, Space, t.Optional[Space]) -> Finding
     """Return a finding about a space. other: the space that causes it."""
     labels = [_name_and_regex(space)]
     if other:
@@ -559,7 +559,7 @@ def _name_and_regex(space):
 
 
 def expires_within(space, seconds):
-    # type: (Space, Union[Fraction, float]) -> bool
+    # type: (Space, t.Union[Fraction, float]) -> bool
     """Return whether a space keeps data for less than so many seconds. An unparsable retention does not."""
     kept = _parsed_or_text(retention, space["retention_policy"])
     return isinstance(kept, Fraction) and kept < seconds * MICROSECONDS["s"]
@@ -573,7 +573,7 @@ def _expiry_finding(space):
 
 
 def _lengths_finding(spaces):
-    # type: (List[Space]) -> Finding
+    # type: (list[Space]) -> Finding
     """Return a finding about the last space, and the first one whose shard duration differs from it."""
     last = spaces[-1]
     other = next(space for space in spaces if not same_length([space, last]))

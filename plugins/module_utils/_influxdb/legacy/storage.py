@@ -22,9 +22,9 @@ import platform
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import free_space, list_dir, os_path, path_text, status, unreadable
-from ..._typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 
 STORAGE_ARGUMENTS = {
     "data_dir": {"type": "path", "default": "/opt/influxdb/shared/data"},
@@ -64,7 +64,7 @@ class Storage(object):
         )
 
     def warnings(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return what require() would fail with."""
         try:
             self.require()
@@ -78,18 +78,18 @@ class Storage(object):
         return free_space(os.path.join(self._data, "db", NEW))["free"]
 
     def marker_times(self):
-        # type: () -> Dict[str, float]
+        # type: () -> dict[str, float]
         """Return when each marked shard was migrated, by its id."""
         marked = [path for path in self._shards(OLD) if _is_marked(path)]
         return {path_text(os.path.basename(path)): os.path.getmtime(os.path.join(path, MARKER)) for path in marked}
 
     def old_shards(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return the 0.7 shards, sorted by id. marked: the shard has a valid MIGRATED file."""
         return [dict(describe_shard(path), marked=_is_marked(path)) for path in self._shards(OLD)]
 
     def marks(self):
-        # type: () -> Dict[str, bool]
+        # type: () -> dict[str, bool]
         """Return whether each 0.7 shard is marked as migrated."""
         return {path_text(os.path.basename(path)): _is_marked(path) for path in self._shards(OLD)}
 
@@ -112,12 +112,12 @@ class Storage(object):
         return all(_is_marked(path) and os.path.isfile(_confirmation_path(path)) for path in self._shards(OLD))
 
     def new_shards(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return the 0.8 shards, sorted by id, each with its storage engine."""
         return [dict(describe_shard(path), engine=_engine(path)) for path in self._shards(NEW)]
 
     def _shards(self, name):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the paths of the directories in db/OLD or db/NEW."""
         directory = os.path.join(self._data, "db", name)
         paths = [os.path.join(directory, entry) for entry in list_dir(directory)]
@@ -125,7 +125,7 @@ class Storage(object):
 
 
 def describe_shard(path):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return id, path and size of a shard's directory. The id is its name, such as "00001"."""
     return {
         "id": path_text(os.path.basename(path)),
@@ -153,7 +153,7 @@ def _engine(path):
 
 
 def file_sizes(directory):
-    # type: (str) -> Iterator[Tuple[str, int]]
+    # type: (str) -> t.Iterator[tuple[str, int]]
     """Yield name and size of each file below a directory."""
     for parent, _directories, names in os.walk(directory):
         for name in names:
@@ -164,7 +164,7 @@ def file_sizes(directory):
 
 
 def _content(path):
-    # type: (str) -> Optional[bytes]
+    # type: (str) -> t.Optional[bytes]
     """Return a small file's content, or None if it does not exist."""
     if status(path, True) is None:
         return None

@@ -25,11 +25,11 @@ import os
 import re
 import socket
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.files import digest_of, remove_entry, sync_tree
 from ..._host.paths import list_dir, os_path, path_text
 from ..._host.store import make_dir, read_json, write_json
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..formats.meta_file import content_of, counts, differing_parts, load, metastore_in, parse, shards_of
 from ..formats.shards import CLIENT_FILE
 from ..storage.backup import MARKER, execute, expected_shards
@@ -61,7 +61,7 @@ EMPTY_RESULT = {"path": None, "sha256": None, "raft_sha256": None, "taken_at": N
 
 
 def backup(params, run_command, clock, check_mode, proc="/proc"):
-    # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float], bool, str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Callable[[list[str]], t.Any], t.Callable[[], float], bool, str) -> dict[str, t.Any]
     """Return the result of influxdb_metastore_backup. clock returns seconds since 1970."""
     meta_dir = os_path(params["meta_dir"])
     refuse_other_host(meta_dir)
@@ -75,13 +75,13 @@ def backup(params, run_command, clock, check_mode, proc="/proc"):
 
 
 def _back_up_memory(destination, check_mode):
-    # type: (Backup, bool) -> Dict[str, Any]
+    # type: (Backup, bool) -> dict[str, t.Any]
     meta_dir = destination.meta_dir
     if not destination.params["any_version"]:
         raise no_metastore(meta_dir, destination.shard_dirs, STILL_RUNNING)
     destination.refuse_missing_data_dir()
     if check_mode:
-        result = dict(EMPTY_RESULT, changed=True, diff=destination.diff())  # type: Dict[str, Any]
+        result = dict(EMPTY_RESULT, changed=True, diff=destination.diff())  # type: dict[str, t.Any]
     else:
         _refuse_closed_port(destination.params["host"])
         result = destination.take_from_memory()
@@ -94,7 +94,7 @@ def _back_up_memory(destination, check_mode):
 
 
 def _back_up_file(destination, check_mode):
-    # type: (Backup, bool) -> Dict[str, Any]
+    # type: (Backup, bool) -> dict[str, t.Any]
     params = destination.params
     migrated = destination.is_migrated
     if migrated and not params["any_version"]:
@@ -147,7 +147,7 @@ def _refuse_closed_port(address):
 
 
 def is_migrated(meta_dir, shard_dirs=()):
-    # type: (str, Sequence[str]) -> bool
+    # type: (str, t.Sequence[str]) -> bool
     """Return whether meta.db has replaced raft.db. It must account for the shards in shard_dirs."""
     meta_db = os.path.join(meta_dir, META_DB)
     if os.path.exists(os.path.join(meta_dir, RAFT)) or not os.path.isfile(meta_db):
@@ -167,7 +167,7 @@ class Backup(object):
     """A backup directory: attempt-1, attempt-2 and so on, and a record of the last verified attempt."""
 
     def __init__(self, params, run_command, clock):
-        # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float]) -> None
+        # type: (dict[str, t.Any], t.Callable[[list[str]], t.Any], t.Callable[[], float]) -> None
         self.params = params
         self.run_command = run_command
         self.clock = clock
@@ -187,14 +187,14 @@ class Backup(object):
             )
 
     def recorded(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Describe the existing backup, without comparing it with the server."""
         record = self._record
         path = self._backup_path(record)
         return self._result(record, parse(content_of(path), path_text(path)))
 
     def current(self):
-        # type: () -> Optional[Dict[str, Any]]
+        # type: () -> t.Optional[dict[str, t.Any]]
         """Verify and describe the existing backup. Return None if there is none, or if it is no longer current."""
         # Listed first, because a new shard changes the metastore before it has files.
         on_disk = shards_on_disk(self.shard_dirs)
@@ -214,7 +214,7 @@ class Backup(object):
         return self._result(record, metastore)
 
     def refuse_other_origin(self, metastore):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         """A restore takes the last backup, so that of a server which lost its metastore must not follow a good one."""
         last_id = self._record.get("cluster_id")
         if last_id is not None and last_id != metastore["cluster_id"]:
@@ -224,7 +224,7 @@ class Backup(object):
             )
 
     def diff(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return Ansible's diff for a new backup."""
         before = {}
         if self._record:
@@ -232,7 +232,7 @@ class Backup(object):
         return {"before": before, "after": {"backup": path_text(self._next_directory())}}
 
     def take(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Take, verify and describe a new backup."""
         for attempt in range(1, self.params["attempts"] + 1):
             result = self._attempt(attempt)
@@ -245,7 +245,7 @@ class Backup(object):
         )
 
     def _attempt(self, attempt):
-        # type: (int) -> Optional[Dict[str, Any]]
+        # type: (int) -> t.Optional[dict[str, t.Any]]
         """Take one backup in a new directory, and describe it. Return None if the metadata changed meanwhile."""
         started = self.clock()
         live_digest = self._live_digest()
@@ -264,7 +264,7 @@ class Backup(object):
         )
 
     def take_from_memory(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Back up a server whose file is gone. Only a new backup shows whether the recorded one is current."""
         started = self.clock()
         diff = self.diff()
@@ -294,7 +294,7 @@ class Backup(object):
 
     @contextlib.contextmanager
     def _download(self, remedy):
-        # type: (str) -> Iterator[str]
+        # type: (str) -> t.Iterator[str]
         """Run influxd backup into a new directory, and yield the file's path. A failure in the block removes it."""
         make_dir(self.dest)
         directory = self._next_directory()
@@ -309,7 +309,7 @@ class Backup(object):
             raise
 
     def _save(self, path, metastore, details):
-        # type: (str, Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+        # type: (str, dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
         """Record a verified backup as the last one, and describe it."""
         directory = os.path.dirname(path)
         record = {
@@ -338,7 +338,7 @@ class Backup(object):
             )
 
     def _earlier_checksums(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the checksum of each verified attempt that still exists."""
         checksums = dict(self._record.get("earlier", {}))
         if self._record:
@@ -375,11 +375,11 @@ class Backup(object):
             )
 
     def _verified(self, path, content, on_disk):
-        # type: (str, bytes, Set[Tuple[str, str, int]]) -> Dict[str, Any]
+        # type: (str, bytes, set[tuple[str, str, int]]) -> dict[str, t.Any]
         """Parse the backup and check it against the server's metadata and the shards on disk."""
         metastore = parse(content, path_text(path))
         expected = expected_shards(self.params["shards"] or [], self.clock())
-        problems = []  # type: List[str]
+        problems = []  # type: list[str]
         if self.params["expect"] is not None:
             problems += differences(self.params["expect"], metastore)
         problems += unknown_to_backup(expected, metastore)
@@ -398,17 +398,17 @@ class Backup(object):
         return metastore
 
     def _backup_path(self, record):
-        # type: (Dict[str, Any]) -> str
+        # type: (dict[str, t.Any]) -> str
         return os.path.join(self.dest, record["attempt"], record["file"])
 
     def _result(self, record, metastore):
-        # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+        # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
         result = {key: record.get(key) for key in ("sha256", "raft_sha256", "taken_at", "attempts")}
         return dict(result, path=path_text(self._backup_path(record)), counts=counts(metastore))
 
 
 def _without_dropped(on_disk, metastore):
-    # type: (Set[Tuple[str, str, int]], Dict[str, Any]) -> Set[Tuple[str, str, int]]
+    # type: (set[tuple[str, str, int]], dict[str, t.Any]) -> set[tuple[str, str, int]]
     """A restore leaves the files of the shards that it drops. Their ids are not used again, so only higher ones count."""
     return {shard for shard in on_disk if shard[2] > metastore["max_shard_id"]}
 
@@ -417,7 +417,7 @@ def single_backup(directory):
     # type: (str) -> str
     """Return the only meta.NN in a directory. Raises FleetError if there is none, or any other meta.*."""
     # A restore takes the last meta.*, complete or not (restore.go, unpackMeta).
-    names = []  # type: List[str]
+    names = []  # type: list[str]
     if os.path.isdir(directory):
         names = sorted(name for name in os.listdir(directory) if name.startswith("meta."))
     if len(names) == 1 and re.match(r"^meta\.\d\d$", names[0]):
@@ -431,7 +431,7 @@ def single_backup(directory):
 
 
 def no_metastore(meta_dir, shard_dirs, further_remedy):
-    # type: (str, List[str], str) -> FleetError
+    # type: (str, list[str], str) -> FleetError
     """Return the error for a missing metastore. The startup error of newer versions suggests deleting raft.db."""
     on_disk = sorted(named_on_disk(shard_dirs).items())
     listed = "; ".join("{0} ({1})".format(database, ", ".join(policies)) for database, policies in on_disk)

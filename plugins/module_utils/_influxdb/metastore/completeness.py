@@ -21,17 +21,17 @@ import re
 
 from ansible.module_utils.common.text.converters import container_to_text, to_native
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._host.paths import list_dir, path_text
-from ..._typing import Any, Dict, Iterator, List, Sequence, Set, Tuple  # noqa: F401
 from ..api.durations import NANOSECONDS
 from ..api.metadata import INTERNAL, masked_destinations
 from ..formats.meta_file import shards_of
 from ..formats.shards import subdirectories
 
-Shard = Tuple[str, str, int]
+Shard = t.Tuple[str, str, int]
 """Database, policy and shard id."""
-Facts = Dict[Tuple[str, ...], Dict[str, Any]]
+Facts = t.Dict[t.Tuple[str, ...], t.Dict[str, t.Any]]
 """The properties of each object, by its kind and names."""
 
 # How Go writes a duration (time.Duration.String).
@@ -40,7 +40,7 @@ DURATION_PART = re.compile(r"(\d+)(?:\.(\d+))?(h|ms|m|s|us|\xb5s|ns)")
 
 
 def differences(shown, metastore):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> list[str]
     """List the differences between the metadata from influxdb_info and a metastore."""
     try:
         server = server_facts(container_to_text(shown))
@@ -65,14 +65,14 @@ def differences(shown, metastore):
 
 
 def _is_internal(key):
-    # type: (Tuple[str, ...]) -> bool
+    # type: (tuple[str, ...]) -> bool
     """Return whether a key of the facts is that of the database _internal, or of one of its policies."""
     kind, database = key[:2]
     return kind in ("database", "policy") and database == INTERNAL
 
 
 def object_name(key):
-    # type: (Tuple[str, ...]) -> str
+    # type: (tuple[str, ...]) -> str
     """Return an object's name in messages, such as: policy "telegraf"."autogen"."""
     kind = key[0]
     quoted_names = [u'"{0}"'.format(name) for name in key[1:]]
@@ -80,7 +80,7 @@ def object_name(key):
 
 
 def _different_properties(name, server, backup):
-    # type: (str, Dict[str, Any], Dict[str, Any]) -> Iterator[str]
+    # type: (str, dict[str, t.Any], dict[str, t.Any]) -> t.Iterator[str]
     """Yield a sentence for each property of one object that differs."""
     for label in sorted(server):
         if server[label] is None:  # not reported, such as the shard group duration before 0.12
@@ -92,7 +92,7 @@ def _different_properties(name, server, backup):
 
 
 def server_facts(metadata):
-    # type: (Dict[str, Any]) -> Facts
+    # type: (dict[str, t.Any]) -> Facts
     """Return the facts of the metadata from influxdb_info."""
     facts = {}  # type: Facts
     for database in metadata["databases"]:
@@ -115,7 +115,7 @@ def server_facts(metadata):
 
 
 def metastore_facts(metastore):
-    # type: (Dict[str, Any]) -> Facts
+    # type: (dict[str, t.Any]) -> Facts
     """Return the facts of a parsed metastore."""
     facts = {}  # type: Facts
     for database in metastore["databases"]:
@@ -134,7 +134,7 @@ def metastore_facts(metastore):
 
 
 def _add_database(facts, database):
-    # type: (Facts, Dict[str, Any]) -> None
+    # type: (Facts, dict[str, t.Any]) -> None
     """Add a database and its continuous queries."""
     facts["database", database["name"]] = {}
     for query in database["continuous_queries"]:
@@ -142,7 +142,7 @@ def _add_database(facts, database):
 
 
 def _add_subscription(facts, database, policy, subscription):
-    # type: (Facts, str, str, Dict[str, Any]) -> None
+    # type: (Facts, str, str, dict[str, t.Any]) -> None
     facts["subscription", database, policy, subscription["name"]] = {
         "mode": subscription["mode"],
         "list of destinations": u", ".join(masked_destinations(subscription["destinations"])),
@@ -150,7 +150,7 @@ def _add_subscription(facts, database, policy, subscription):
 
 
 def _add_users(facts, users):
-    # type: (Facts, List[Dict[str, Any]]) -> None
+    # type: (Facts, list[dict[str, t.Any]]) -> None
     """Add the users and their grants."""
     for user in users:
         facts["user", user["name"]] = {"admin flag": user["admin"]}
@@ -176,9 +176,9 @@ def nanoseconds(text):
 
 
 def shard_paths(directories):
-    # type: (Sequence[str]) -> Dict[Shard, List[str]]
+    # type: (t.Sequence[str]) -> dict[Shard, list[str]]
     """Return the paths of each shard of any format in the data and WAL directories."""
-    paths = {}  # type: Dict[Shard, List[str]]
+    paths = {}  # type: dict[Shard, list[str]]
     for directory in directories:
         for database in subdirectories(directory):
             for policy in subdirectories(os.path.join(directory, database)):
@@ -191,7 +191,7 @@ def shard_paths(directories):
 
 
 def shards_on_disk(directories):
-    # type: (Sequence[str]) -> Set[Shard]
+    # type: (t.Sequence[str]) -> set[Shard]
     """List the shards in the data and WAL directories, except those of _internal."""
     return {shard for shard in shard_paths(directories) if shard[0] != INTERNAL}
 
@@ -203,9 +203,9 @@ def shard_name(shard):
 
 
 def named_on_disk(directories):
-    # type: (List[str]) -> Dict[str, List[str]]
+    # type: (list[str]) -> dict[str, list[str]]
     """Return the policies of each database except _internal, from the names of their directories."""
-    policies_by_database = {}  # type: Dict[str, Set[str]]
+    policies_by_database = {}  # type: dict[str, set[str]]
     for directory in directories:
         for database in subdirectories(directory):
             policies = policies_by_database.setdefault(path_text(database), set())
@@ -214,14 +214,14 @@ def named_on_disk(directories):
 
 
 def unknown_on_disk(on_disk, metastore):
-    # type: (Set[Shard], Dict[str, Any]) -> List[str]
+    # type: (set[Shard], dict[str, t.Any]) -> list[str]
     """List the shards on disk that the metastore lacks. Its deleted shards count as known."""
     missing = on_disk - shards_of(metastore, deleted=True)
     return [shard_name(shard) + " is on disk, but missing from the backup" for shard in sorted(missing)]
 
 
 def unknown_to_backup(expected, metastore):
-    # type: (Set[Shard], Dict[str, Any]) -> List[str]
+    # type: (set[Shard], dict[str, t.Any]) -> list[str]
     """List the server's shards that the metastore lacks. One that it marks as deleted has expired since."""
     missing = expected - shards_of(metastore, deleted=True)
     return [shard_name(shard) + " is missing" for shard in sorted(missing)]

@@ -19,15 +19,15 @@ import collections
 
 from ansible.module_utils.common.text.converters import container_to_text
 
-from ..._typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401
+from ... import _annotations as t
 from ..api.metadata import INTERNAL
 from ..api.timestamps import BILLION
 from ..formats.meta_file import parse_metastore, password_hashes, shards_of
 from .completeness import object_name, shard_name
 from .stored_metadata import to_api_metadata
 
-Shard = Tuple[str, str, int]
-Key = Tuple[str, ...]
+Shard = t.Tuple[str, str, int]
+Key = t.Tuple[str, ...]
 """The kind and the names of an object."""
 
 Disk = collections.namedtuple("Disk", ["shards", "is_guessed", "dropped"])
@@ -48,9 +48,9 @@ class Effects(object):
     """
 
     def __init__(self, current, backup, disk, now):
-        # type: (Optional[bytes], bytes, Disk, float) -> None
-        self._before = {}  # type: Dict[Key, Definition]
-        served = {}  # type: Dict[Shard, Span]
+        # type: (t.Optional[bytes], bytes, Disk, float) -> None
+        self._before = {}  # type: dict[Key, Definition]
+        served = {}  # type: dict[Shard, Span]
         if current:
             self._before = _definitions(current)
             served = _spans(current, now)
@@ -63,8 +63,8 @@ class Effects(object):
             still_hidden = disk.dropped - set(restored)
             with_data.update(shard for shard in disk.shards - deleted - still_hidden if shard[0] != INTERNAL)
 
-        self.hidden = []  # type: List[Shard]
-        self.expiring = []  # type: List[Shard]
+        self.hidden = []  # type: list[Shard]
+        self.expiring = []  # type: list[Shard]
         for shard in sorted(with_data):
             old = served.get(shard)
             new = restored.get(shard)
@@ -84,20 +84,20 @@ class Effects(object):
         return self._before == self._after and not (self.hidden or self.expiring or self.returning)
 
     def dropped_users(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return [key[1] for key in sorted(set(self._before) - set(self._after)) if key[0] == "user"]
 
     def dropped_objects(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Name what the backup lacks, except shards. Users come first, because a message lists only a few."""
         keys = sorted(set(self._before) - set(self._after), key=lambda key: (key[0] != "user", key))
         return [_label(key) for key in keys]
 
     def diff(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the objects that differ, for Ansible's diff."""
-        before = {}  # type: Dict[str, Any]
-        after = {}  # type: Dict[str, Any]
+        before = {}  # type: dict[str, t.Any]
+        after = {}  # type: dict[str, t.Any]
         for key in set(self._before) | set(self._after):
             old = self._before.get(key)
             new = self._after.get(key)
@@ -130,7 +130,7 @@ def is_foreign(message, backup):
 
 
 def colliding(on_disk, metastore):
-    # type: (Set[Shard], Dict[str, Any]) -> List[Shard]
+    # type: (set[Shard], dict[str, t.Any]) -> list[Shard]
     """Return the shards on disk whose ids mean other shards in a metastore."""
     known = shards_of(metastore, deleted=True)
     used_ids = {shard_id for _database, _policy, shard_id in known}
@@ -138,14 +138,14 @@ def colliding(on_disk, metastore):
 
 
 def misplaced(listed, on_disk):
-    # type: (Set[Shard], Set[Shard]) -> Dict[Shard, Shard]
+    # type: (set[Shard], set[Shard]) -> dict[Shard, Shard]
     """Map each listed shard whose id is on disk under another name to that shard, whose files got its points."""
     by_id = {shard[2]: shard for shard in sorted(on_disk - listed)}
     return {shard: by_id[shard[2]] for shard in listed if shard[2] in by_id}
 
 
 def _with_data(served, disk):
-    # type: (Dict[Shard, Span], Disk) -> Set[Shard]
+    # type: (dict[Shard, Span], Disk) -> set[Shard]
     """Return the shards that may hold data. The server lists a shard ahead of its time, and before it has files."""
     with_data = disk.shards & set(served)
     if not with_data:  # the data is elsewhere, so missing files prove nothing
@@ -158,7 +158,7 @@ def _with_data(served, disk):
 
 
 def _spans(message, now):
-    # type: (bytes, float) -> Dict[Shard, Span]
+    # type: (bytes, float) -> dict[Shard, Span]
     """Describe each shard that is not deleted."""
     now_ns = now * BILLION
     spans = {}
@@ -177,12 +177,12 @@ def _spans(message, now):
 
 
 def _definitions(message):
-    # type: (bytes) -> Dict[Key, Definition]
+    # type: (bytes) -> dict[Key, Definition]
     """Return everything in a metastore that a user has defined."""
     metastore = parse_metastore(message)
     shown = to_api_metadata(metastore)
     destinations = _destinations(metastore)
-    definitions = {}  # type: Dict[Key, Definition]
+    definitions = {}  # type: dict[Key, Definition]
     for database in _user_databases(shown):
         name = database["name"]
         definitions["database", name] = Definition({}, None)
@@ -202,9 +202,9 @@ def _definitions(message):
 
 
 def _destinations(metastore):
-    # type: (Dict[str, Any]) -> Dict[Key, List[str]]
+    # type: (dict[str, t.Any]) -> dict[Key, list[str]]
     """Return the URLs of each subscription, with their secrets."""
-    destinations = {}  # type: Dict[Key, List[str]]
+    destinations = {}  # type: dict[Key, list[str]]
     for database in metastore["databases"]:
         for policy in database["retention_policies"]:
             for subscription in policy["subscriptions"]:
@@ -214,11 +214,11 @@ def _destinations(metastore):
 
 
 def is_blank(metastore):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether a metastore has only what a server creates at its first start."""
     return not metastore["users"] and not _user_databases(metastore)
 
 
 def _user_databases(metastore):
-    # type: (Dict[str, Any]) -> List[Dict[str, Any]]
+    # type: (dict[str, t.Any]) -> list[dict[str, t.Any]]
     return [database for database in metastore["databases"] if database["name"] != INTERNAL]

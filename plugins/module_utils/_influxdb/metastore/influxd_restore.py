@@ -14,10 +14,10 @@ import os
 import pwd
 import tempfile
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import files
 from ..._host.paths import path_text
-from ..._typing import Any, Callable, Dict, Iterator, Tuple  # noqa: F401
 from ..formats.meta_file import as_backup, content_of, differing_parts, load
 from ..storage.backup import execute
 from .backup import META_DB, RAFT
@@ -25,7 +25,7 @@ from .backup import META_DB, RAFT
 
 @contextlib.contextmanager
 def staged(message):
-    # type: (bytes) -> Iterator[str]
+    # type: (bytes) -> t.Iterator[str]
     """Yield a private directory that holds a bare metastore as its only backup."""
     directory = tempfile.mkdtemp(prefix="dbfleet-metastore-")
     try:
@@ -37,7 +37,7 @@ def staged(message):
 
 
 def run_restore(params, run_command, backup_dir, meta):
-    # type: (Dict[str, Any], Callable[..., Any], str, str) -> None
+    # type: (dict[str, t.Any], t.Callable[..., t.Any], str, str) -> None
     argv = [params["program"], "restore", "-metadir=" + meta, backup_dir]
     remedy = "check that program is the influxd of 0.12 to 1.x; the meta directory is unchanged"
     execute(argv, params["timeout"], run_command, "a restored metastore", remedy)
@@ -66,7 +66,7 @@ def verify_restore(meta, message):
 
 
 def owner_of(params, path):
-    # type: (Dict[str, Any], str) -> Tuple[int, int]
+    # type: (dict[str, t.Any], str) -> tuple[int, int]
     """Resolve the options owner and group, which are names or ids. They default to those of a path."""
     info = os.stat(path)
     owner = params["owner"] or str(info.st_uid)

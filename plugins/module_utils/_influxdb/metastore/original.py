@@ -16,12 +16,12 @@ __metaclass__ = type
 import os
 import stat
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import duplicates, files
 from ..._host.paths import path_text
 from ..._host.store import make_dir, read_json, write_json
 from ..._swap.places import next_further
-from ..._typing import Any, Dict  # noqa: F401
 
 CHANGING = "changing"
 RESTORED = "restored"
@@ -40,12 +40,12 @@ class OriginalCopy(object):
         self._progress_path = os.path.join(directory, "restore.json")
 
     def progress(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the content of restore.json, or {}."""
         return read_json(self._progress_path)
 
     def save_progress(self, **progress):
-        # type: (**Any) -> None
+        # type: (**t.Any) -> None
         write_json(self._progress_path, progress, durable=True)
 
     def is_interrupted(self):

@@ -17,11 +17,11 @@ import errno
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import procfs
 from ..._host.job import Lock
 from ..._host.paths import path_text
-from ..._typing import Any, Dict, List, Optional  # noqa: F401
 
 VARIABLE = "INFLUXDB_META_DIR"
 OTHER_COMMANDS = ("backup", "config", "help", "upgrade", "version")
@@ -50,13 +50,13 @@ def refuse_running(meta, raft, proc="/proc"):
 
 
 def users_of(meta, proc="/proc"):
-    # type: (str, str) -> List[Dict[str, Any]]
+    # type: (str, str) -> list[dict[str, t.Any]]
     """Return the influxd processes, except those configured for another directory."""
     return [process for process in procfs.find("influxd", proc) if may_use(process, meta, proc)]
 
 
 def may_use(process, meta, proc="/proc"):
-    # type: (Dict[str, Any], str, str) -> bool
+    # type: (dict[str, t.Any], str, str) -> bool
     """Return whether a process is configured for a meta directory, or its own is unknown."""
     args = process["args"]
     if len(args) > 1 and args[1] in OTHER_COMMANDS:
@@ -87,7 +87,7 @@ def _is_2_x(pid, proc):
 
 
 def config_in(args):
-    # type: (List[str]) -> str
+    # type: (list[str]) -> str
     """Return the configuration path on a command line, or ""."""
     for arg, following in zip(args, args[1:] + [""]):
         name, equals, value = arg.partition("=")
@@ -97,7 +97,7 @@ def config_in(args):
 
 
 def meta_dir_in(config):
-    # type: (str) -> Optional[str]
+    # type: (str) -> t.Optional[str]
     """Return [meta] dir from the text of a configuration, or None."""
     section = SECTION.search(config)
     if not section:

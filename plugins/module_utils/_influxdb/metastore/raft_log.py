@@ -16,9 +16,9 @@ import io
 import os
 import struct
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import matches, path_text
-from ..._typing import Any, Dict  # noqa: F401
 from ..formats import bolt
 from ..formats.meta_file import content_of
 from ..formats.protobuf import encode
@@ -33,7 +33,7 @@ TAKE_ANOTHER = "start the old version and take a new backup. Restoring a stale o
 
 
 def refuse_other_state(raft, metastore):
-    # type: (str, Dict[str, Any]) -> None
+    # type: (str, dict[str, t.Any]) -> None
     """Fail unless a metastore is the state of the log in the file raft."""
     if not _has_cluster_id(raft, metastore["cluster_id"]):
         raise FleetError(

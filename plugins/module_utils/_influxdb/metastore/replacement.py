@@ -23,11 +23,11 @@ import stat
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list
 from ..._host import files, links
 from ..._host.paths import os_path, path_text
 from ..._host.store import make_dir, read_json, write_json
-from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..formats.meta_file import content_of, load, parse_metastore, shards_of, with_highest_ids
 from .backup import META_DB, RAFT
@@ -38,7 +38,7 @@ from .original import KEEP_SUFFIX, OriginalCopy, refuse_nested
 from .process import refuse_running
 from .source import Source  # noqa: F401 (read by type comments)
 
-Shard = Tuple[str, str, int]
+Shard = t.Tuple[str, str, int]
 
 NEW_FILE_MODE = 0o644
 """As the server creates meta.db."""
@@ -54,7 +54,7 @@ KEEP_POINTS = (
 
 
 def drop_shards_setting(shard_ids):
-    # type: (List[int]) -> str
+    # type: (list[int]) -> str
     """Return the option for a remedy. Ansible would split a list with spaces that is pasted after -e."""
     return "drop_shards: [{0}]".format(",".join(str(shard_id) for shard_id in shard_ids))
 
@@ -63,14 +63,14 @@ class Replacement(object):
     """One replacement. current is the bare metastore in use, or None if that is lost or damaged."""
 
     def __init__(self, params, source, now):
-        # type: (Dict[str, Any], Source, float) -> None
+        # type: (dict[str, t.Any], Source, float) -> None
         self.params = params
         self.source = source
         self.meta = links.resolve(os_path(params["meta_dir"]))
         self.meta_db = os.path.join(self.meta, META_DB)
         self.found = self._read()
         self.is_damaged = False
-        self.current = None  # type: Optional[bytes]
+        self.current = None  # type: t.Optional[bytes]
         if self.found:  # an empty file holds nothing to lose
             self._classify(self.found)
         self.on_disk = shard_paths([os_path(params["data_dir"]), os_path(params["wal_dir"])])
@@ -78,13 +78,13 @@ class Replacement(object):
         self.finished_path = os.path.join(self.keep, FINISHED_FILE)
         self.disk = Disk(set(self.on_disk), params["is_data_dir_guessed"], self._hidden_earlier())
         self.effects = Effects(self.current, source.message, self.disk, now)
-        self.misplaced = {}  # type: Dict[Shard, Shard]
+        self.misplaced = {}  # type: dict[Shard, Shard]
         if self.found and not self.is_damaged:
             self.misplaced = misplaced(shards_of(parse_metastore(self.found), deleted=True), self.disk.shards)
         self.owner = owner_of(params, self.meta if self.found is None else self.meta_db)
 
     def _read(self):
-        # type: () -> Optional[bytes]
+        # type: () -> t.Optional[bytes]
         return content_of(self.meta_db) if os.path.exists(self.meta_db) else None
 
     def _classify(self, found):
@@ -99,7 +99,7 @@ class Replacement(object):
             self.current = found
 
     def _hidden_earlier(self):
-        # type: () -> Set[Shard]
+        # type: () -> set[Shard]
         record = read_json(os.path.join(self.keep, HIDDEN_FILE))
         if record.get("cluster_id") != self.source.metastore["cluster_id"]:
             return set()
@@ -134,7 +134,7 @@ class Replacement(object):
         write_json(self.finished_path, record, durable=True)
 
     def dropped(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the module's result of that name."""
         shards = []
         for database, policy, shard_id in self.effects.hidden + self.effects.expiring:
@@ -142,12 +142,12 @@ class Replacement(object):
         return {"users": self.effects.dropped_users(), "shards": shards}
 
     def warnings(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the losses, the points that do not return, and the harm of a start without the metastore."""
         return self._losses() + self._mixed_points() + self._missing_points()
 
     def _missing_points(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         names = [shard_name(shard) for shard in self.effects.returning_empty]
         if not names:
             return []
@@ -157,7 +157,7 @@ class Replacement(object):
         return [message.format(path_text(self.params["data_dir"]), name_list(names))]
 
     def _mixed_points(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Say where a server that reused ids has put its points."""
         places = []
         for shard, holder in sorted(self.misplaced.items()):
@@ -172,7 +172,7 @@ class Replacement(object):
         return [message.format(name_list(places, len(places)), NOTES)]
 
     def _losses(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return a sentence for each kind of loss."""
         losses = []
         objects = self.effects.dropped_objects()
@@ -269,7 +269,7 @@ class Replacement(object):
             number += 1
 
     def perform(self, run_command, proc):
-        # type: (Callable[..., Any], str) -> None
+        # type: (t.Callable[..., t.Any], str) -> None
         message = self._with_unused_ids()
         with staged(message) as directory:
             scratch = os.path.join(directory, "restored")

@@ -15,11 +15,11 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
 from ..._host import files, links
 from ..._host.files import digest_of
 from ..._host.paths import matches, os_path, path_text
-from ..._typing import Any, Callable, Dict, Optional  # noqa: F401
 from ..formats.meta_file import content_of, differing_parts, load
 from .backup import META_DB, NODE_JSON, RAFT
 from .effects import is_blank
@@ -34,7 +34,7 @@ class Restore(object):
     """One migration. The methods are in the order in which they are called."""
 
     def __init__(self, params, source, run_command, clock):
-        # type: (Dict[str, Any], Source, Callable[..., Any], Callable[[], float]) -> None
+        # type: (dict[str, t.Any], Source, t.Callable[..., t.Any], t.Callable[[], float]) -> None
         self.params = params
         self.source = source
         self.run_command = run_command
@@ -88,11 +88,11 @@ class Restore(object):
         return current is not None and self._is_own(current) and current["index"] >= index
 
     def _is_own(self, metastore):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         return bool(metastore["cluster_id"] == self.source.metastore["cluster_id"])
 
     def _current(self):
-        # type: () -> Optional[Dict[str, Any]]
+        # type: () -> t.Optional[dict[str, t.Any]]
         try:
             return load(self.meta_db)
         except FleetError:  # lost or damaged
@@ -162,9 +162,9 @@ class Restore(object):
             raise FleetError(problem, remedy=remedy.format(path_text(self.original.former), path_text(self.meta)))
 
     def result(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the fields of the module's result that describe this migration."""
-        result = {"kept": path_text(self.original.former)}  # type: Dict[str, Any]
+        result = {"kept": path_text(self.original.former)}  # type: dict[str, t.Any]
         if self.is_restored():
             result["sha256"] = digest_of(self.meta_db)
             result["restored_at"] = self.original.progress().get("restored_at")
@@ -175,7 +175,7 @@ class Restore(object):
 
 
 def refuse_cluster(metastore):
-    # type: (Dict[str, Any]) -> None
+    # type: (dict[str, t.Any]) -> None
     """Refuse the member of a cluster, because the new version would serve only its own shards."""
     for kind in ("data_nodes", "meta_nodes"):
         members = [node["tcp_host"] or node["host"] for node in metastore[kind]]

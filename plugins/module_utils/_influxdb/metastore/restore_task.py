@@ -13,10 +13,10 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list, problem_of
 from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
-from ..._typing import Any, Callable, Dict, Optional  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..formats.meta_file import counts, shards_of
 from .backup import META_DB, RAFT, refuse_other_host
@@ -40,7 +40,7 @@ ALREADY_RESTORED = (
 
 
 def restore(params, run_command, clock, check_mode=False, proc="/proc"):
-    # type: (Dict[str, Any], Callable[..., Any], Callable[[], float], bool, str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Callable[..., t.Any], t.Callable[[], float], bool, str) -> dict[str, t.Any]
     """Return the module's result. On a FleetError, the meta directory is unchanged."""
     started = clock()
     refuse_other_host(os_path(params["meta_dir"]))
@@ -57,10 +57,10 @@ def restore(params, run_command, clock, check_mode=False, proc="/proc"):
 
 
 def _with_directories(params, source):
-    # type: (Dict[str, Any], Optional[Source]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Optional[Source]) -> dict[str, t.Any]
     """Complete data_dir and wal_dir: as recorded with a backup of this meta directory, or else beside that."""
     meta_dir = os.path.normpath(params["meta_dir"])
-    recorded = {}  # type: Dict[str, str]
+    recorded = {}  # type: dict[str, str]
     if source and source.record.get("meta_dir") == meta_dir:
         recorded = source.record
     completed = dict(params, is_data_dir_guessed=not params["data_dir"] and not recorded)
@@ -74,7 +74,7 @@ class _Task(object):
     """One call of the module, which fills in result."""
 
     def __init__(self, params, run_command, clock, check_mode, proc):
-        # type: (Dict[str, Any], Callable[..., Any], Callable[[], float], bool, str) -> None
+        # type: (dict[str, t.Any], t.Callable[..., t.Any], t.Callable[[], float], bool, str) -> None
         self.params = params
         self.run_command = run_command
         self.clock = clock
@@ -93,7 +93,7 @@ class _Task(object):
             "restored_at": None,
             "dropped": {"users": [], "shards": []},
             "warnings": [],
-        }  # type: Dict[str, Any]
+        }  # type: dict[str, t.Any]
 
     def without_backup(self):
         # type: () -> None

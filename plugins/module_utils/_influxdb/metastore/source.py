@@ -16,10 +16,10 @@ import hashlib
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
 from ..._host.paths import list_dir, os_path, path_text
 from ..._host.store import read_json
-from ..._typing import Any, Dict, Optional  # noqa: F401
 from ..formats.meta_file import content_of, metastore_in, parse, parse_metastore
 from ..storage.backup import MARKER, portable_metastore
 from .backup import META_DB
@@ -34,7 +34,7 @@ class Source(object):
     """One file. message is its bare metastore, and record is what influxdb_metastore_backup noted about it, or {}."""
 
     def __init__(self, path, sha256=None):
-        # type: (str, Optional[str]) -> None
+        # type: (str, t.Optional[str]) -> None
         self.path = path
         self.record = _record_of(path)
         content = content_of(path)
@@ -56,7 +56,7 @@ class Source(object):
 
 
 def find_source(backup, sha256=None):
-    # type: (str, Optional[str]) -> Optional[Source]
+    # type: (str, t.Optional[str]) -> t.Optional[Source]
     """Read the file at a path, or the last backup in that directory. Return None if there is none."""
     path = os_path(backup)
     if os.path.isdir(path):
@@ -98,7 +98,7 @@ def _last_in(directory):
 
 
 def _record_of(path):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Return the record of a file DEST/attempt-N/meta.NN. Of an earlier attempt, only the checksum is kept."""
     dest, attempt = os.path.split(os.path.dirname(path))
     record = read_json(os.path.join(dest, MARKER))

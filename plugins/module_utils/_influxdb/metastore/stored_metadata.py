@@ -8,13 +8,13 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Dict, List  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api.metadata import WRITE_LIMITS, masked_destinations
 from ..api.timestamps import BILLION
 
 
 def to_api_metadata(stored):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return what api.metadata.read_metadata() would, from the result of meta_file.load()."""
     return {
         "databases": [_database(database) for database in stored["databases"]],
@@ -23,7 +23,7 @@ def to_api_metadata(stored):
 
 
 def _database(database):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     policies = database["retention_policies"]
     subscriptions = []
     for policy in policies:
@@ -37,7 +37,7 @@ def _database(database):
 
 
 def masked_subscriptions(policy):
-    # type: (Dict[str, Any]) -> List[Dict[str, Any]]
+    # type: (dict[str, t.Any]) -> list[dict[str, t.Any]]
     """Return the subscriptions of a stored policy without the secrets in their URLs."""
     return [
         dict(stored, destinations=masked_destinations(stored["destinations"])) for stored in policy["subscriptions"]
@@ -45,7 +45,7 @@ def masked_subscriptions(policy):
 
 
 def _policy(policy, default_name):
-    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], str) -> dict[str, t.Any]
     durations = {}
     for name in ["duration", "shard_group_duration"] + list(WRITE_LIMITS):
         if name + "_ns" in policy:  # a write limit is there only if it is set

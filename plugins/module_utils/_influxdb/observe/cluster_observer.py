@@ -11,10 +11,10 @@ __metaclass__ = type
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._evidence import not_checked
 from ..._service import rule
 from ..._service.observer import digest
-from ..._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb import REPORTS_SETTINGS
 from ..api.metadata import INTERNAL
 from ..api.node_client import Api
@@ -34,7 +34,7 @@ class MixedClusterApi(Api):
     """A client that repeats a failed query. Between mixed versions, some queries fail at random."""
 
     def query(self, text, database=None):
-        # type: (str, Optional[str]) -> Any
+        # type: (str, t.Optional[str]) -> t.Any
         return repeated(lambda: super(MixedClusterApi, self).query(text, database))
 
 
@@ -42,7 +42,7 @@ class MemberObserver(InfluxdbObserver):
     """What data nodes and meta nodes share."""
 
     def _predict_build(self, program):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Return a blocker if only the installed binary is a FIPS build."""
         installed = self.params["program"]
         if not os.path.isfile(installed):  # a rollback must work without it
@@ -63,23 +63,23 @@ def _has_fips_setting(path):
 class DataNodeObserver(MemberObserver):
     """Observes a data node. Continuous queries are only parsed, because their plan depends on the other nodes."""
 
-    api_class = MixedClusterApi  # type: Any
+    api_class = MixedClusterApi  # type: t.Any
     explains = False
     reads_across_shards = False
 
     def __init__(self, params, baseline):
-        # type: (Dict[str, Any], Dict[str, Any]) -> None
+        # type: (dict[str, t.Any], dict[str, t.Any]) -> None
         super(DataNodeObserver, self).__init__(params, baseline)
         # The baseline precedes the drain, so it can time the steady writers that only the counters show. After the
         # change, clients may stay with other nodes.
         self.has_traffic = not baseline
 
     def parts(self):
-        # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
+        # type: () -> list[tuple[str, t.Callable[[], dict[str, t.Any]]]]
         return super(DataNodeObserver, self).parts() + [("fips", self._fips)]
 
     def _fips(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Observe whether a FIPS build of InfluxDB Enterprise is still one. Other builds have no such item."""
         if self.baseline and "features" not in self.baseline:
             return {}
@@ -98,18 +98,18 @@ class DataNodeObserver(MemberObserver):
         return any(row["_name"] == "crypto" and row.get("FIPS") is True for row in rows)
 
     def _index(self):
-        # type: () -> List[int]
+        # type: () -> list[int]
         """Return no index: the metadata is on the meta nodes. A meta.db is left over from before a join."""
         return []
 
     def _metadata(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         observed = super(DataNodeObserver, self)._metadata()
         observed["shards"] = self._shard_identities()
         return observed
 
     def _shard_identities(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return digests of the cluster's newest shards. Another cluster, or a node without one, has other shards."""
         shards = [shard for shard in self._api.shards() if shard["database"] != INTERNAL]
         identities = []
@@ -119,7 +119,7 @@ class DataNodeObserver(MemberObserver):
         return identities
 
     def _metadata_has_advanced(self, after):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         """Return whether the node still belongs to the same cluster, whose clients have then made any change."""
         # A data node only caches the metadata.
         earlier_shards = set(self.baseline.get("shards", ()))
@@ -129,12 +129,12 @@ class DataNodeObserver(MemberObserver):
 class MetaNodeObserver(MemberObserver):
     """Observes a meta node. influxd-meta prints its settings as influxd does, and has no query API."""
 
-    api_class = None  # type: Any
+    api_class = None  # type: t.Any
 
     def parts(self):
-        # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
+        # type: () -> list[tuple[str, t.Callable[[], dict[str, t.Any]]]]
         return [("configured", self._configured)]
 
     def answer_source(self, observation):
-        # type: (Dict[str, Any]) -> Any
+        # type: (dict[str, t.Any]) -> t.Any
         """Return no source of sample reads: clients do not read from a meta node."""

@@ -19,9 +19,9 @@ __metaclass__ = type
 import collections
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import path_text
-from ..._typing import Dict, Iterator, List, Set, Tuple  # noqa: F401
 from ..formats.protobuf import fields, last_values
 from ..storage.field_index import FIELD, INDEX, MAGIC, NAME, TYPE, content, log_entries
 
@@ -29,10 +29,10 @@ Field = collections.namedtuple("Field", ["measurement", "name"])
 
 
 def types_by_field(shard_dirs):
-    # type: (List[str]) -> Dict[Field, Set[int]]
+    # type: (list[str]) -> dict[Field, set[int]]
     """Return every field that the indexes and logs of some shards name, with all types that they give it."""
     types = collections.defaultdict(set)
-    seen = set()  # type: Set[bytes]
+    seen = set()  # type: set[bytes]
     for directory in shard_dirs:
         index = content(os.path.join(directory, INDEX))[len(MAGIC) :]
         for field, value_type in _definitions([index] + log_entries(directory), directory, seen):
@@ -41,7 +41,7 @@ def types_by_field(shard_dirs):
 
 
 def added_after_deletion(shard_dir):
-    # type: (str) -> List[Field]
+    # type: (str) -> list[Field]
     """Return the fields that a shard's log adds after its first deletion, in that order."""
     entries = log_entries(shard_dir)
     if b"" not in entries:
@@ -51,7 +51,7 @@ def added_after_deletion(shard_dir):
 
 
 def _definitions(messages, directory, seen):
-    # type: (List[bytes], str, Set[bytes]) -> Iterator[Tuple[Field, int]]
+    # type: (list[bytes], str, set[bytes]) -> t.Iterator[tuple[Field, int]]
     """Yield each field and its type from an index or log entries. seen collects the measurements that were decoded."""
     try:
         for _number, _kind, measurement in fields(b"".join(messages)):

@@ -23,10 +23,10 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list, problem_of
 from ..._runtime.current import runtime
 from ..._service import answers
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Sequence  # noqa: F401
 from ..api.query import quote
 from ..api.timestamps import format_time, parse_time
 from ..storage import field_index
@@ -36,7 +36,7 @@ from ..v2.flux import literal
 from . import field_choice
 from .reads import OWN_DATABASES, InfluxdbReads, has_expired, series_name, value_digest
 
-Request = Dict[str, Any]
+Request = t.Dict[str, t.Any]
 
 MAX_BUCKETS = 6
 """Of those that InfluxQL reaches, and as many of the others."""
@@ -65,7 +65,7 @@ Candidate = collections.namedtuple("Candidate", ["bucket", "shards", "field"])
 
 
 def of_server(params, observed, is_converted):
-    # type: (Dict[str, Any], Dict[str, str], bool) -> Optional[Influxdb2Reads]
+    # type: (dict[str, t.Any], dict[str, str], bool) -> t.Optional[Influxdb2Reads]
     """Return the reads of InfluxDB 2, or None without a token or the server's settings.
 
     params: the options of node_service. observed: the settings. is_converted: whether the baseline is that of 1.x.
@@ -88,18 +88,18 @@ class Influxdb2Reads(InfluxdbReads):
     """The request of a Flux read has a "bucket"."""
 
     def __init__(self, api, directories, has_advanced):
-        # type: (Any, Sequence[str], Callable[[], bool]) -> None
+        # type: (t.Any, t.Sequence[str], t.Callable[[], bool]) -> None
         super(Influxdb2Reads, self).__init__(api, directories, has_advanced)
         self._data_dir = directories[0]
 
     def samples(self):
-        # type: () -> List[answers.Sample]
+        # type: () -> list[answers.Sample]
         retyped = answers.Sample(self._reads(self._retyped()), seconds=None)
         others = answers.Sample(self._other_reads(), answers.SECONDS)
         return super(Influxdb2Reads, self).samples() + [retyped, others]
 
     def _retyped(self):
-        # type: () -> Iterator[Candidate]
+        # type: () -> t.Iterator[Candidate]
         """Yield each field with two types in a bucket that has logged a deletion."""
         for bucket in self._buckets():
             directories = [shard.directory for shard in bucket.shards]
@@ -110,7 +110,7 @@ class Influxdb2Reads(InfluxdbReads):
                     yield Candidate(bucket, bucket.shards, field)
 
     def _other_reads(self):
-        # type: () -> Iterator[answers.Read]
+        # type: () -> t.Iterator[answers.Read]
         """Yield reads for some fields that were added after a deletion, and for a sample of all."""
         buckets = self._buckets()
         mapped = []
@@ -130,7 +130,7 @@ class Influxdb2Reads(InfluxdbReads):
             raise FleetError("Flux returned no point for the sampled fields")
 
     def _buckets(self):
-        # type: () -> List[Bucket]
+        # type: () -> list[Bucket]
         """Return the users' buckets that have shards on disk."""
         shards_by_bucket = collections.defaultdict(list)
         for listed in self._api.shards():
@@ -148,7 +148,7 @@ class Influxdb2Reads(InfluxdbReads):
         return buckets
 
     def _reads(self, candidates):
-        # type: (Iterator[Candidate]) -> Iterator[answers.Read]
+        # type: (t.Iterator[Candidate]) -> t.Iterator[answers.Read]
         """Yield a read for each candidate that has points. If any could not be tried, raise that at the end."""
         deadline = time.time() + SEARCH_SECONDS
         problems = []
@@ -169,7 +169,7 @@ class Influxdb2Reads(InfluxdbReads):
             raise FleetError(name_list(problems, 2))
 
     def _request(self, candidate):
-        # type: (Candidate) -> Optional[Request]
+        # type: (Candidate) -> t.Optional[Request]
         """Return the request for the last point of one of a candidate's series, or None if it has none."""
         request = {
             "bucket": candidate.bucket.id,
@@ -194,7 +194,7 @@ class Influxdb2Reads(InfluxdbReads):
         )
 
     def ask(self, request):
-        # type: (Request) -> Dict[str, str]
+        # type: (Request) -> dict[str, str]
         if "bucket" not in request:
             return super(Influxdb2Reads, self).ask(request)
         answer = {}
@@ -207,7 +207,7 @@ class Influxdb2Reads(InfluxdbReads):
         return answer
 
     def _row(self, request, start, stop, selector):
-        # type: (Request, int, int, str) -> Optional[Dict[str, str]]
+        # type: (Request, int, int, str) -> t.Optional[dict[str, str]]
         """Return the row of a request's series. One with a further tag matches the filter too."""
         tags = {to_text(key): to_text(value) for key, value in request["tags"].items()}
         for row in itertools.islice(self._rows(request, start, stop, selector), MAX_ROWS):
@@ -216,7 +216,7 @@ class Influxdb2Reads(InfluxdbReads):
         return None
 
     def _rows(self, request, start, stop, selector):
-        # type: (Request, int, int, str) -> Iterator[Dict[str, str]]
+        # type: (Request, int, int, str) -> t.Iterator[dict[str, str]]
         """Stream one row for each series that has a request's field and tags."""
         columns = [("_measurement", request["measurement"]), ("_field", request["field"])]
         columns += sorted(request["tags"].items())
@@ -241,7 +241,7 @@ class Influxdb2Reads(InfluxdbReads):
 
 
 def _added(buckets):
-    # type: (List[Bucket]) -> List[Candidate]
+    # type: (list[Bucket]) -> list[Candidate]
     """Return some of the fields that were added after a deletion."""
     candidates = []
     for bucket in buckets:
@@ -252,7 +252,7 @@ def _added(buckets):
 
 
 def _sampled(buckets):
-    # type: (List[Bucket]) -> Iterator[Candidate]
+    # type: (list[Bucket]) -> t.Iterator[Candidate]
     """Yield some fields of each bucket's newest shards, and then of the oldest."""
     newest = [(bucket, bucket.shards[-SHARDS_PER_RANGE:]) for bucket in buckets]
     oldest = [(bucket, bucket.shards[:SHARDS_PER_RANGE]) for bucket in buckets if len(bucket.shards) > SHARDS_PER_RANGE]
@@ -263,12 +263,12 @@ def _sampled(buckets):
 
 
 def _tags(row):
-    # type: (Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str]) -> dict[str, str]
     return {column: value for column, value in row.items() if value and column not in NOT_TAGS}
 
 
 def _time(row):
-    # type: (Dict[str, str]) -> int
+    # type: (dict[str, str]) -> int
     return parse_time(row.get("_time", ""))
 
 

@@ -21,13 +21,13 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import procfs, unit_environment
 from ..._host.command import run_command
 from ..._runtime.current import runtime
 from ..._service import rule
 from ..._service.observer import Observer
-from ..._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb import EXPLAIN, META_DB, POLICY_WRITE_LIMITS, REPORTS_SETTINGS
 from ..api.metadata import version_tuple
 from ..api.node_client import Api
@@ -58,7 +58,7 @@ class InfluxdbObserver(Observer):
 
     variables = "INFLUXD"
     client_kinds = ("administrators",)
-    api_class = Api  # type: Any
+    api_class = Api  # type: t.Any
     """The client for queries, or None for a server that takes none."""
     explains = True
     """Whether the server plans each continuous query, besides parsing it."""
@@ -68,30 +68,30 @@ class InfluxdbObserver(Observer):
     """False if a load balancer may keep clients away while the node is verified."""
 
     def __init__(self, params, baseline):
-        # type: (Dict[str, Any], Dict[str, Any]) -> None
+        # type: (dict[str, t.Any], dict[str, t.Any]) -> None
         super(InfluxdbObserver, self).__init__(params, baseline)
-        self._api = None  # type: Any
+        self._api = None  # type: t.Any
         if self.api_class:
             self._api = self.api_class(params)
-        self._next = {}  # type: Dict[str, str]
+        self._next = {}  # type: dict[str, str]
         """The settings of the next start, set by pending_differences()."""
         self._meta_dir = ""
         """Set by _settings(), which runs before _metadata()."""
 
     def parts(self):
-        # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
+        # type: () -> list[tuple[str, t.Callable[[], dict[str, t.Any]]]]
         return [("settings", self._settings), ("anonymous", self._anonymous), ("metadata", self._metadata)]
 
     def client_reader(self, observation):
-        # type: (Dict[str, Any]) -> Any
+        # type: (dict[str, t.Any]) -> t.Any
         if not self._api:
             return None
         return V1Reader(self.processes[0], self._api, observation.get("settings", {}), self.has_traffic)
 
     def answer_source(self, observation):
-        # type: (Dict[str, Any]) -> Any
+        # type: (dict[str, t.Any]) -> t.Any
         observed = observation.get("settings", {})
-        directories = None  # type: Optional[List[str]]
+        directories = None  # type: t.Optional[list[str]]
         if "[data] dir" in observed and "[data] wal-dir" in observed:
             directories = [runtime().layout.host_path(observed[name]) for name in ("[data] dir", "[data] wal-dir")]
         is_mixed = bool(self.params.get("mixed_versions"))
@@ -106,7 +106,7 @@ class InfluxdbObserver(Observer):
         return settings.same(one, other)
 
     def tls_ports(self, observation):
-        # type: (Dict[str, Any]) -> List[int]
+        # type: (dict[str, t.Any]) -> list[int]
         """Return the ports of the HTTP API and of the OpenTSDB inputs."""
         ports = [self.probe.port]
         for name, address in observation.get("settings", {}).items():
@@ -118,7 +118,7 @@ class InfluxdbObserver(Observer):
         return ports
 
     def is_edit(self, difference, after):
-        # type: (rule.Difference, Dict[str, Any]) -> bool
+        # type: (rule.Difference, dict[str, t.Any]) -> bool
         """Return whether there is evidence that a client or an operator made a difference."""
         exists_on_both_sides = difference.before is not None and difference.after is not None
         if difference.kind == "jobs" and exists_on_both_sides:
@@ -129,7 +129,7 @@ class InfluxdbObserver(Observer):
         return super(InfluxdbObserver, self).is_edit(difference, after)
 
     def _job_was_edited(self, difference, after):
-        # type: (rule.Difference, Dict[str, Any]) -> bool
+        # type: (rule.Difference, dict[str, t.Any]) -> bool
         """Return whether a client or an operator changed the state of a job that still exists."""
         if difference.after == scheduled.NOT_STARTED and self.files_were_edited(after):
             return True
@@ -138,7 +138,7 @@ class InfluxdbObserver(Observer):
         return (was_replaced or lost_its_database) and self._metadata_has_advanced(after)
 
     def _metadata_has_advanced(self, after):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         """Return whether the server has the baseline's metadata with later changes.
 
         Each change raises the index of meta.db, and a restored copy has an earlier one.
@@ -150,7 +150,7 @@ class InfluxdbObserver(Observer):
         return bool(old_cluster == new_cluster and old_index < new_index)
 
     def _environment(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the variables of the running server that influence its settings."""
         # Without a process, the next call fails, as /proc has no such entry.
         pid = self.processes[0]["pid"] if self.processes else "none"
@@ -165,7 +165,7 @@ class InfluxdbObserver(Observer):
         return relevant
 
     def _next_environment(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return what _environment() will be after the next start."""
         environment = self._environment()
         if not self.service["exec"]:
@@ -180,7 +180,7 @@ class InfluxdbObserver(Observer):
         return environment
 
     def _configured(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Observe the settings that the binary prints for the file and the environment, and their defaults."""
         environ = self._environment()
         program = self.params["program"]
@@ -188,7 +188,7 @@ class InfluxdbObserver(Observer):
         return settings.read(program, config, environ, runtime().account(program, self.service))
 
     def _settings(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Observe the configured settings, corrected by those that the server reports, and the write limits."""
         observed = self._configured()
         values = observed["settings"]
@@ -200,7 +200,7 @@ class InfluxdbObserver(Observer):
         return observed
 
     def _anonymous(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Observe what requests without credentials may do."""
         access = {}
         for name, method, path in REQUESTS:
@@ -212,7 +212,7 @@ class InfluxdbObserver(Observer):
         return {"anonymous": access}
 
     def _metadata(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Observe the administrators and the jobs, with the index of meta.db as the evidence for clients' changes."""
         # The baseline's index is read before the queries and the later one after them, so that they cover a concurrent
         # change.
@@ -237,7 +237,7 @@ class InfluxdbObserver(Observer):
         }
 
     def _index(self):
-        # type: () -> List[int]
+        # type: () -> list[int]
         """Return the cluster id and the index of meta.db, or [] without that file, as in clusters, 0.10 and 0.11."""
         dirs = {"meta": self._meta_dir}
         if not self._meta_dir or not catalog.exists(dirs):
@@ -246,7 +246,7 @@ class InfluxdbObserver(Observer):
         return [stored.cluster_id, stored.index]
 
     def predict(self, now):
-        # type: (Dict[str, Any]) -> Dict[str, Any]
+        # type: (dict[str, t.Any]) -> dict[str, t.Any]
         """Return the settings that the target's own binary prints, and what follows from them.
 
         For a single server, also start that binary to see whether it runs the continuous queries.
@@ -255,7 +255,7 @@ class InfluxdbObserver(Observer):
         target_version = version_tuple(target["version"])
         user = self.processes[0]["user"]
         is_single = self._is_single_server(now)
-        predicted = {}  # type: Dict[str, Any]
+        predicted = {}  # type: dict[str, t.Any]
         unpacked = rehearsal.unpacked(target["package"], self.params["program"])
         with unpacked as program, rehearsal.Sandbox(program, user, self.params["service"]) as sandbox:
             config = sandbox.config(target["config"] or self.params["config"])
@@ -271,7 +271,7 @@ class InfluxdbObserver(Observer):
         return predicted
 
     def pending_differences(self, now):
-        # type: (Dict[str, Any]) -> List[rule.Difference]
+        # type: (dict[str, t.Any]) -> list[rule.Difference]
         from . import pending  # which imports this file
 
         program = self.params["program"]
@@ -280,26 +280,26 @@ class InfluxdbObserver(Observer):
         return pending.differences_of_v1(now, self._next)
 
     def files_read_at_start(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         paths = self.config_files()
         if self._next.get("[http] https-enabled") == "true":
             paths += [self._next.get("[http] https-" + name, "") for name in ("certificate", "private-key")]
         return paths
 
     def _predict_build(self, program):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Return what follows from the way in which the target's binary was built."""
         return {}
 
     def _is_single_server(self, observation):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         """Return whether the server has a meta.db, or is of a version that has none."""
         if observation.get("metadata"):
             return True
         return bool(self._api and not META_DB.applies_to(self._api.version))
 
     def _predict_jobs(self, now, sandbox, config, environ):
-        # type: (Dict[str, Any], rehearsal.Sandbox, str, Dict[str, str]) -> Dict[str, str]
+        # type: (dict[str, t.Any], rehearsal.Sandbox, str, dict[str, str]) -> dict[str, str]
         """Return the jobs, with the errors that their continuous queries have on an empty test server."""
         open_environ = dict(environ, INFLUXDB_HTTP_HTTPS_ENABLED="false", INFLUXDB_HTTP_AUTH_ENABLED="false")
         start_error = sandbox.start(config, open_environ, START_SECONDS)
@@ -321,12 +321,12 @@ class InfluxdbObserver(Observer):
 
 
 def _write_limits(observed):
-    # type: (Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str]) -> dict[str, str]
     return {name: value for name, value in observed.items() if name.startswith(policies.PREFIX)}
 
 
 def _add_consequences(predicted, now):
-    # type: (Dict[str, Any], Dict[str, Any]) -> None
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> None
     """Add the listeners and the access to a prediction: as observed, except where its settings change them."""
     for kind, derive in (("listeners", settings.ports), ("anonymous", settings.access)):
         by_old_settings = derive(now["settings"])

@@ -20,6 +20,7 @@ __metaclass__ = type
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
 from ..._evidence import Remark
 from ..._host import procfs
@@ -27,7 +28,6 @@ from ..._host.paths import list_dir
 from ..._runtime.current import runtime
 from ..._service import rule
 from ..._service.observer import concealed
-from ..._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from ..._version_rules.influxdb import REPORTS_SETTINGS
 from ..formats.shard import present
 from ..server import settings
@@ -54,16 +54,16 @@ CLOSED = "closed"
 class _Observer(InfluxdbObserver):
     """Observes the settings of the file, and separately those that the server reports."""
 
-    api_class = None  # type: Any
+    api_class = None  # type: t.Any
 
     def parts(self):
-        # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
+        # type: () -> list[tuple[str, t.Callable[[], dict[str, t.Any]]]]
         if self.params["product"] == "influxdb_meta":
             return [("configured", self._configured)]
         return [("configured", self._configured), ("anonymous", self._anonymous), ("reported", self._reported)]
 
     def _reported(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         api = MixedClusterApi(self.params)
         if not REPORTS_SETTINGS.applies_to(api.version):
             return {"reported": {}}
@@ -71,7 +71,7 @@ class _Observer(InfluxdbObserver):
 
 
 def of_v1(params):
-    # type: (Dict[str, Any]) -> List[Remark]
+    # type: (dict[str, t.Any]) -> list[Remark]
     """Return what a restart of 0.10 to 1.x would change, and the settings that matter and cannot be compared."""
     observation = _Observer(params, {}).observe()
     if observation["errors"]:
@@ -94,7 +94,7 @@ def of_v1(params):
 
 
 def _is_in_doubt(name, configured, defaults):
-    # type: (str, Dict[str, str], Dict[str, str]) -> bool
+    # type: (str, dict[str, str], dict[str, str]) -> bool
     """Return whether a setting that the server does not report matters, and may differ from the one in use."""
     host_path = runtime().layout.host_path
     value = configured[name]
@@ -124,7 +124,7 @@ def _newest_shard(data_dir):
 
 
 def differences_of_v1(now, configured):
-    # type: (Dict[str, Any], Dict[str, str]) -> List[rule.Difference]
+    # type: (dict[str, t.Any], dict[str, str]) -> list[rule.Difference]
     """Return how a start of 0.10 to 1.x with some settings would differ from an observation."""
     if "settings" not in now:
         return []
@@ -143,7 +143,7 @@ def differences_of_v1(now, configured):
 
 
 def listener_differences(running, configured):
-    # type: (Dict[str, str], Dict[str, str]) -> List[rule.Difference]
+    # type: (dict[str, str], dict[str, str]) -> list[rule.Difference]
     """Return the ports that would open, close or get another address. Both arguments have the addresses by port."""
     differences = []
     for name in sorted(set(running).union(configured)):
@@ -161,7 +161,7 @@ def listener_differences(running, configured):
 
 
 def _changed_listeners(running, configured):
-    # type: (Dict[str, str], Dict[str, str]) -> List[Remark]
+    # type: (dict[str, str], dict[str, str]) -> list[Remark]
     changes = []
     for _kind, name, old, new in listener_differences(running, configured):
         change = "bind-address of {0}: {1} -> {2}".format(name, old or CLOSED, new or CLOSED)
@@ -170,7 +170,7 @@ def _changed_listeners(running, configured):
 
 
 def _changed_access(running, configured):
-    # type: (Dict[str, str], Dict[str, str]) -> List[Remark]
+    # type: (dict[str, str], dict[str, str]) -> list[Remark]
     """Describe the requests without credentials that would be allowed or refused, unlike now."""
     changes = []
     for request, setting in sorted(ACCESS.items()):
@@ -181,7 +181,7 @@ def _changed_access(running, configured):
 
 
 def of_v2(api, wanted, directory):
-    # type: (Any, Dict[str, str], str) -> List[Remark]
+    # type: (t.Any, dict[str, str], str) -> list[Remark]
     """Return what a restart of 2.x with the wanted settings and this working directory would change."""
     # Early versions do not report their settings.
     try:
@@ -194,7 +194,7 @@ def of_v2(api, wanted, directory):
 
 
 def running_v2(reported, directory):
-    # type: (Dict[str, Any], str) -> Dict[str, str]
+    # type: (dict[str, t.Any], str) -> dict[str, str]
     """Return the settings that 2.x reports as its binary would print them, given its working directory."""
     running = {}
     for name, value in reported.items():
@@ -207,7 +207,7 @@ def running_v2(reported, directory):
 
 
 def setting_differences(running, configured):
-    # type: (Dict[str, str], Dict[str, str]) -> List[rule.Difference]
+    # type: (dict[str, str], dict[str, str]) -> list[rule.Difference]
     """Return the settings that both sides have, and whose values differ. Secrets are concealed."""
     old = _concealed_copy(running)
     new = _concealed_copy(configured)
@@ -219,7 +219,7 @@ def setting_differences(running, configured):
 
 
 def _changed_settings(running, configured):
-    # type: (Dict[str, str], Dict[str, str]) -> List[Remark]
+    # type: (dict[str, str], dict[str, str]) -> list[Remark]
     changes = []
     for _kind, name, old, new in setting_differences(running, configured):
         change = "{0}: {1} -> {2}".format(name, _shown(old), _shown(new))
@@ -228,7 +228,7 @@ def _changed_settings(running, configured):
 
 
 def _concealed_copy(values):
-    # type: (Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str]) -> dict[str, str]
     """Return settings in which each secret is replaced by its digest."""
     return concealed({"settings": dict(values)})["settings"]
 

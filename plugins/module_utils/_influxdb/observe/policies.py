@@ -12,7 +12,7 @@ import collections
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ..._typing import Any, Dict, List  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api.metadata import WRITE_LIMITS
 from ..api.query import QueryFailed, quote
 from ..metastore.completeness import nanoseconds
@@ -22,10 +22,10 @@ PREFIX = "retention policy "
 
 
 def _policies_by_database(api):
-    # type: (Any) -> Dict[str, List[Any]]
+    # type: (t.Any) -> dict[str, list[t.Any]]
     """Return the rows of SHOW RETENTION POLICIES for each database, in the server's order."""
     databases = [row["name"] for row in api.query(u"SHOW DATABASES")]
-    policies = collections.OrderedDict()  # type: Dict[str, List[Any]]
+    policies = collections.OrderedDict()  # type: dict[str, list[t.Any]]
     for database in databases:
         try:
             policies[database] = _policies_of(api, database)
@@ -36,12 +36,12 @@ def _policies_by_database(api):
 
 
 def _policies_of(api, database):
-    # type: (Any, str) -> List[Any]
+    # type: (t.Any, str) -> list[t.Any]
     return list(api.query(u"SHOW RETENTION POLICIES ON " + quote(database), database))
 
 
 def write_limits(api):
-    # type: (Any) -> Dict[str, str]
+    # type: (t.Any) -> dict[str, str]
     """Return the write limits that are set, as settings.
 
     Versions before 1.12 ignore them, and drop them when they next save the metadata.
@@ -57,7 +57,7 @@ def write_limits(api):
 
 
 def recreate(source, target, text):
-    # type: (Any, Any, str) -> None
+    # type: (t.Any, t.Any, str) -> None
     """Create on an empty server, the target, the source's databases that a text may name, with their policies."""
     for database, policies in _policies_by_database(source).items():
         if not policies or database not in text:

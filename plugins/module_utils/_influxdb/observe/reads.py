@@ -25,17 +25,17 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._service import answers
 from ..._service.observer import digest
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Sequence  # noqa: F401
 from ..._version_rules.influxdb import FIRST_READ_ACROSS_SHARDS, RESTART_HIDES_NAMES
 from ..api.metadata import INTERNAL
 from ..api.query import UNQUOTABLE, QueryFailed, literal, quote
 from ..api.timestamps import BILLION, format_time, parse_time
 from .shard_activity import ShardFiles
 
-Request = Dict[str, Any]
+Request = t.Dict[str, t.Any]
 
 MAX_GROUPS = 6
 MAX_SERIES = 24
@@ -63,16 +63,16 @@ class InfluxdbReads(answers.Source):
     """
 
     def __init__(self, api, directories, has_advanced, is_mixed=False, spans_shards=True):
-        # type: (Any, Optional[Sequence[str]], Callable[[], bool], bool, bool) -> None
+        # type: (t.Any, t.Optional[t.Sequence[str]], t.Callable[[], bool], bool, bool) -> None
         self._spans_shards = spans_shards
         self._is_mixed = is_mixed
         self._api = api
         self._directories = directories
         self._has_advanced = has_advanced
-        self._files = None  # type: Optional[ShardFiles]
+        self._files = None  # type: t.Optional[ShardFiles]
 
     def choose(self):
-        # type: () -> Iterator[answers.Read]
+        # type: () -> t.Iterator[answers.Read]
         """Yield the list of databases, and then the series. If a group cannot be sampled, raise that at the end."""
         yield answers.Read(answers.DATABASES, "database", {})
         shards = self._shards_by_group()
@@ -106,7 +106,7 @@ class InfluxdbReads(answers.Source):
         return own_shards.issuperset(ShardFiles(data_dir, wal_dir).ids())
 
     def _across_shards(self, requests, group, groups):
-        # type: (List[Request], Group, List[Group]) -> List[Request]
+        # type: (list[Request], Group, list[Group]) -> list[Request]
         """Return a group's requests with a range from the first group of its policy on, or [] for that group itself."""
         if not self._spans_shards or tuple(self._api.version) < FIRST_READ_ACROSS_SHARDS:
             return []
@@ -116,7 +116,7 @@ class InfluxdbReads(answers.Source):
         return [dict(request, start=start) for request in requests]
 
     def _shards_by_group(self):
-        # type: () -> Dict[Group, List[str]]
+        # type: () -> dict[Group, list[str]]
         """Return the ids of the shards in each group of the users' databases that a query can name."""
         shards = collections.defaultdict(list)
         for shard in self._api.shards():
@@ -132,7 +132,7 @@ class InfluxdbReads(answers.Source):
         return shards
 
     def _sample(self, group, number, count):
-        # type: (Group, int, int) -> List[Request]
+        # type: (Group, int, int) -> list[Request]
         """Return requests for the first count series of a measurement that has points in a group.
 
         number: the group's position among the groups, so that each begins its search with another measurement.
@@ -164,13 +164,13 @@ class InfluxdbReads(answers.Source):
         return True
 
     def ask(self, request):
-        # type: (Request) -> Dict[str, str]
+        # type: (Request) -> dict[str, str]
         """Return the digests of a series' values by time, or for the empty request the names of the databases."""
         if not request:
             names = [row["name"] for row in self._api.query(u"SHOW DATABASES")]
             return {name: "listed" for name in names if name not in OWN_DATABASES}
         tags = {to_text(key): to_text(value) for key, value in request["tags"].items()}
-        start = request.get("start", request["first"])  # type: Any
+        start = request.get("start", request["first"])  # type: t.Any
         conditions = [_time_range(start, request["last"])]
         conditions += [u"{0} = {1}".format(quote(key), literal(value)) for key, value in sorted(tags.items())]
         text = u'SELECT {0} AS "value" FROM {1} WHERE {2} GROUP BY *'.format(
@@ -190,7 +190,7 @@ class InfluxdbReads(answers.Source):
         return points
 
     def mark(self, request):
-        # type: (Request) -> Any
+        # type: (Request) -> t.Any
         """Return the file sizes of the group's shards on this host, by id."""
         if not request or not self._directories:
             return {}
@@ -203,7 +203,7 @@ class InfluxdbReads(answers.Source):
         return {shard: files for shard, files in sizes.items() if files is not None}
 
     def explain(self, recorded, loss):
-        # type: (Dict[str, Any], answers.Loss) -> str
+        # type: (dict[str, t.Any], answers.Loss) -> str
         """Return the cause for which an answer differs."""
         request = recorded["request"]
         if not request:
@@ -261,7 +261,7 @@ class InfluxdbReads(answers.Source):
         return listed.issuperset(request["shards"])
 
     def accepted_by(self, request):
-        # type: (Request) -> Sequence[str]
+        # type: (Request) -> t.Sequence[str]
         if request:
             return ("trial-loss", "data-damaged")
         return ("trial-loss",)
@@ -273,7 +273,7 @@ def has_expired(request):
 
 
 def _oldest_and_newest(groups):
-    # type: (List[Group]) -> List[Group]
+    # type: (list[Group]) -> list[Group]
     """Return the oldest and the newest group of each policy.
 
     Those that are about to expire are left out, and so are those made in advance, unless the policy has no others.
@@ -291,9 +291,9 @@ def _oldest_and_newest(groups):
 
 
 def _by_series(rows):
-    # type: (List[Any]) -> List[List[Any]]
+    # type: (list[t.Any]) -> list[list[t.Any]]
     """Return the rows of each series, in the server's order."""
-    series = collections.OrderedDict()  # type: Dict[Any, List[Any]]
+    series = collections.OrderedDict()  # type: dict[t.Any, list[t.Any]]
     for row in rows:
         tag_set = tuple(sorted(_nonempty(row["_tags"]).items()))
         series.setdefault(tag_set, []).append(row)
@@ -301,7 +301,7 @@ def _by_series(rows):
 
 
 def _request(group, measurement, rows):
-    # type: (Group, str, List[Any]) -> Optional[Request]
+    # type: (Group, str, list[t.Any]) -> t.Optional[Request]
     """Return the request for the first field in the rows of a series, or None if InfluxQL cannot name it safely."""
     first_row = rows[0]
     tags = first_row["_tags"] or {}
@@ -347,7 +347,7 @@ def series_name(request):
 
 
 def _nonempty(tags):
-    # type: (Optional[Dict[str, str]]) -> Dict[str, str]
+    # type: (t.Optional[dict[str, str]]) -> dict[str, str]
     """Return the tags that a series has. GROUP BY * also lists those of other series, as empty."""
     return {key: value for key, value in (tags or {}).items() if value}
 
@@ -360,7 +360,7 @@ def _time_range(first, last):
 
 
 def value_digest(value):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return a digest of a field's value, so that users' values stay out of the state directory."""
     if isinstance(value, (bool, type(u""))):
         text = to_text(value)

@@ -12,8 +12,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._service.rule import RUNS
-from ..._typing import Any, Dict, List, Tuple  # noqa: F401
 from ..._version_rules.influxdb import SUBSCRIPTION_STATISTICS
 from ..api.live import EMPTY_TIME
 from ..api.query import QueryFailed
@@ -25,14 +25,14 @@ NOT_STARTED = "not started"
 
 
 def continuous_queries(api):
-    # type: (Any) -> Dict[str, str]
+    # type: (t.Any) -> dict[str, str]
     """Return the stored text of each continuous query by its name in messages."""
     rows = api.query(u"SHOW CONTINUOUS QUERIES")
     return {query_name(row["name"], row["_name"]): row["query"] for row in rows}
 
 
 def query_states(api, queries, explains):
-    # type: (Any, Dict[str, str], bool) -> Tuple[Dict[str, str], List[str]]
+    # type: (t.Any, dict[str, str], bool) -> tuple[dict[str, str], list[str]]
     """Return RUNS or the error of each continuous query, and a sentence for each that is unchecked.
 
     explains: whether to have the server plan each query too. One is unchecked if a limit keeps the server from that.
@@ -59,7 +59,7 @@ def query_states(api, queries, explains):
 
 
 def _explain(api, text):
-    # type: (Any, str) -> None
+    # type: (t.Any, str) -> None
     """Have the server plan a continuous query for a time without shards. That reads and writes nothing."""
     select = SELECT.search(text)
     if not select:
@@ -68,7 +68,7 @@ def _explain(api, text):
 
 
 def subscriptions(api):
-    # type: (Any) -> Dict[str, str]
+    # type: (t.Any) -> dict[str, str]
     """Return RUNS or NOT_STARTED for each subscription, by its name in messages."""
     rows = api.query(u"SHOW SUBSCRIPTIONS")
     if not rows:

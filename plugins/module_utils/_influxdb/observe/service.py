@@ -10,15 +10,15 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._service import rule
-from ..._typing import Any, Dict, List  # noqa: F401
 from ..api import writers
 from ..api.rounding import rounding
 from ..server import settings
 
 
 def observe(client, databases):
-    # type: (Any, List[Dict[str, Any]]) -> Dict[str, Dict[str, str]]
+    # type: (t.Any, list[dict[str, t.Any]]) -> dict[str, dict[str, str]]
     """Return the kinds anonymous, tls, administrators and jobs.
 
     databases: metadata of any server. Its continuous queries are among the jobs, with the state that they would have
@@ -34,7 +34,7 @@ def observe(client, databases):
 
 
 def _anonymous(client):
-    # type: (Any) -> Dict[str, str]
+    # type: (t.Any) -> dict[str, str]
     """Return what requests without credentials may do."""
     requires_login = client.requires_authentication()
     is_refused = {
@@ -47,7 +47,7 @@ def _anonymous(client):
 
 
 def _inputs(client):
-    # type: (Any) -> Dict[str, str]
+    # type: (t.Any) -> dict[str, str]
     """Return a job for each kind of input that has statistics."""
     jobs = {}
     for row in client.query(writers.QUERY):
@@ -57,7 +57,7 @@ def _inputs(client):
 
 
 def _continuous_queries(client, databases):
-    # type: (Any, List[Dict[str, Any]]) -> Dict[str, str]
+    # type: (t.Any, list[dict[str, t.Any]]) -> dict[str, str]
     """Return the state that each continuous query of some databases would have on a server."""
     if not any(database["continuous_queries"] for database in databases):
         return {}

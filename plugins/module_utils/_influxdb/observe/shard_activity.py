@@ -19,7 +19,7 @@ import collections
 import io
 import os
 
-from ..._typing import Dict, List, Optional  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..formats import wal
 
 TSM = ".tsm"
@@ -38,11 +38,11 @@ class ShardFiles(object):
         self._wal = _shard_directories(wal_dir)
 
     def ids(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return sorted(set(self._data).union(self._wal))
 
     def sizes(self, shard):
-        # type: (str) -> Optional[Dict[str, int]]
+        # type: (str) -> t.Optional[dict[str, int]]
         """Return the sizes of a shard's files by name, or None if this host lacks the shard."""
         if shard not in self._data:
             return None
@@ -52,7 +52,7 @@ class ShardFiles(object):
         return sizes
 
     def activity(self, shard, earlier):
-        # type: (str, Dict[str, int]) -> Activity
+        # type: (str, dict[str, int]) -> Activity
         """Compare a shard with an earlier result of sizes(). A shard that has vanished shows no activity."""
         now = self.sizes(shard)
         if now is None:
@@ -69,7 +69,7 @@ class ShardFiles(object):
         )
 
     def _has_new_delete_entry(self, shard, names, earlier):
-        # type: (str, List[str], Dict[str, int]) -> bool
+        # type: (str, list[str], dict[str, int]) -> bool
         """Return whether a WAL segment among some files has a delete beyond its earlier size."""
         for name in names:
             if name.endswith(wal.SUFFIX):
@@ -80,7 +80,7 @@ class ShardFiles(object):
 
 
 def _was_rewritten(earlier, now):
-    # type: (Dict[str, int], Dict[str, int]) -> bool
+    # type: (dict[str, int], dict[str, int]) -> bool
     """Return whether a compaction may have replaced files."""
     gone = [name for name in earlier if name not in now]
     if not gone:
@@ -93,9 +93,9 @@ def _was_rewritten(earlier, now):
 
 
 def _shard_directories(top):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     """Return the directories TOP/DATABASE/POLICY/ID by id."""
-    directories = {}  # type: Dict[str, str]
+    directories = {}  # type: dict[str, str]
     for database in _subdirectories(top):
         if os.path.basename(database) == "_internal":
             continue
@@ -108,7 +108,7 @@ def _shard_directories(top):
 
 
 def _subdirectories(directory):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     try:
         paths = [os.path.join(directory, name) for name in os.listdir(directory)]
     except OSError:  # without its shards, nothing is excused
@@ -117,7 +117,7 @@ def _subdirectories(directory):
 
 
 def _file_sizes(directory):
-    # type: (str) -> Dict[str, int]
+    # type: (str) -> dict[str, int]
     """Return the sizes of the TSM, tombstone and WAL files that have content, by name."""
     sizes = {}
     for name in os.listdir(directory):

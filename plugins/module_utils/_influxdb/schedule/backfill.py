@@ -23,8 +23,8 @@ __metaclass__ = type
 import itertools
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
-from ..._typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401
 from .job import Job, Key, may_overlap  # noqa: F401 (Job and Key are read by type comments)
 from .losses import NO_SHARD, Loss, Losses  # noqa: F401 (Loss and Losses are read by type comments)
 from .outages import Account, Gap  # noqa: F401 (read by type comments)
@@ -55,7 +55,7 @@ class Policy(object):
     """
 
     def __init__(self, enabled, limit, now=time.time, sleep=time.sleep, checkpoint=lambda: None):
-        # type: (bool, int, Callable[[], float], Callable[[float], None], Callable[[], None]) -> None
+        # type: (bool, int, t.Callable[[], float], t.Callable[[float], None], t.Callable[[], None]) -> None
         self.enabled = enabled
         self.limit = limit
         self.now = now
@@ -67,14 +67,14 @@ class Backfill(object):
     """The backfill of one gap. jobs: all that the server has."""
 
     def __init__(self, jobs, gap, policy, losses, account):
-        # type: (List[Job], Gap, Policy, Losses, Account) -> None
+        # type: (list[Job], Gap, Policy, Losses, Account) -> None
         self._jobs = jobs
         self._gap = gap
         self._policy = policy
         self._losses = losses
         self._account = account
         self._deadline = 0.0
-        self._series = {}  # type: Dict[Job, Set[int]]
+        self._series = {}  # type: dict[Job, set[int]]
 
     def run(self):
         # type: () -> None
@@ -92,7 +92,7 @@ class Backfill(object):
             self._report(job, outcomes[job])
 
     def _clear_idle_runs(self, job, outcomes):
-        # type: (Job, Dict[int, str]) -> None
+        # type: (Job, dict[int, str]) -> None
         """For a job that is never backfilled, take the latest runs off the list if they have nothing to read."""
         listed = [moment for moment in sorted(outcomes, reverse=True) if outcomes[moment]]
         for moment in listed[: self._policy.limit]:
@@ -123,7 +123,7 @@ class Backfill(object):
     def _wait(self):
         # type: () -> None
         """Sleep until the writers have resent, and the offsets that are worth waiting for have passed."""
-        starts = []  # type: List[float]
+        starts = []  # type: list[float]
         for job in self._jobs:
             starts += [moment + job.offset for moment in self._due(job)]
         near = [start + SCHEDULER_LAG for start in starts if start <= self._gap.resent + OFFSET_WAIT]
@@ -142,7 +142,7 @@ class Backfill(object):
         return any(other.may_run(first, self._policy.now() + FEEDER_MARGIN) for other in feeders)
 
     def _due(self, job):
-        # type: (Job) -> Set[int]
+        # type: (Job) -> set[int]
         """Return the runs that were skipped, have failed, or came before the writers had resent."""
         times = {moment for moment, succeeded in job.outcomes.items() if not succeeded}
         for outage in self._gap.outages:
@@ -159,7 +159,7 @@ class Backfill(object):
         return any(outage.stopped < latest_start and moment <= outage.up for outage in self._gap.outages)
 
     def _outcomes(self, job):
-        # type: (Job) -> Dict[int, str]
+        # type: (Job) -> dict[int, str]
         """Deal with the runs of a job, the latest first, and return the outcome of each."""
         times = self._due(job)
         if self._is_fed(job) and not job.obstacle:
@@ -244,7 +244,7 @@ class Backfill(object):
         return BACKFILLED
 
     def _shares_series(self, job, result):
-        # type: (Job, Dict[Key, Any]) -> bool
+        # type: (Job, dict[Key, t.Any]) -> bool
         """Return whether another job on the allow-list writes a series of a result, judged by one of its previews."""
         own = _series_of(result)
         for other in self._jobs:
@@ -260,7 +260,7 @@ class Backfill(object):
         return False
 
     def _report(self, job, outcomes):
-        # type: (Job, Dict[int, str]) -> None
+        # type: (Job, dict[int, str]) -> None
         for outage in self._gap.outages:
             if outage.up - outage.stopped > MAX_AGE:
                 self._account.missed_period(job, outage.stopped, outage.up - MAX_AGE)
@@ -272,17 +272,17 @@ class Backfill(object):
 
 
 def _series_of(keys):
-    # type: (Iterable[Key]) -> Set[int]
+    # type: (t.Iterable[Key]) -> set[int]
     return {hash(key._replace(time=None)) for key in keys}
 
 
 def _holds(stored, result):
-    # type: (Dict[Key, Any], Dict[Key, Any]) -> bool
+    # type: (dict[Key, t.Any], dict[Key, t.Any]) -> bool
     return all(_is_same(stored.get(key), value) for key, value in result.items())
 
 
 def _is_same(first, second):
-    # type: (Any, Any) -> bool
+    # type: (t.Any, t.Any) -> bool
     types = {type(first), type(second)}
     if types in ({float}, {float, int}):  # JSON has no fraction for a whole float
         return bool(abs(first - second) <= ROUNDING * abs(first))

@@ -15,11 +15,11 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.job import Lock
 from ..._host.paths import os_path
 from ..._host.store import read_json
-from ..._typing import Any, Callable, Dict  # noqa: F401
 from ..api import node_client
 from ..api.timestamps import BILLION, parse_time
 from .backfill import OFFSET_WAIT, TIME_LIMIT, Backfill, Policy
@@ -44,11 +44,11 @@ ARGUMENTS = dict(
     enabled={"type": "bool", "default": True},
     delay={"type": "int", "default": 30},
     limit={"type": "int", "default": 100},
-)  # type: Dict[str, Dict[str, Any]]
+)  # type: dict[str, dict[str, t.Any]]
 
 
 def catch_up(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Backfill the scheduled work of all outages that are left, and return the module's result."""
     if params["delay"] < 0 or params["limit"] < 1:
         raise FleetError(
@@ -69,14 +69,14 @@ def catch_up(params, check_mode):
 
 
 def _result(account):
-    # type: (Account) -> Dict[str, Any]
+    # type: (Account) -> dict[str, t.Any]
     return dict(
         account.sentences(), changed=account.changed, findings=account.unchecked, has_failures=account.has_failures
     )
 
 
 def _close_gaps_under_lock(params, state_dir, account):
-    # type: (Dict[str, Any], str, Account) -> Dict[str, Any]
+    # type: (dict[str, t.Any], str, Account) -> dict[str, t.Any]
     # The backfill of a killed run can still be at work on the node.
     lock = Lock(os.path.join(state_dir, LOCK))
     patience = params["delay"] + 2 * TIME_LIMIT
@@ -84,7 +84,7 @@ def _close_gaps_under_lock(params, state_dir, account):
         raise FleetError("An earlier backfill is still waiting for the server")
 
     def work(require_module):
-        # type: (Callable[[], None]) -> Dict[str, Any]
+        # type: (t.Callable[[], None]) -> dict[str, t.Any]
         # The ledger is read again, because that backfill may have added to it.
         _close_gaps(params, Ledger(state_dir), account, require_module)
         end_delete_logs(state_dir)
@@ -97,7 +97,7 @@ def _close_gaps_under_lock(params, state_dir, account):
 
 
 def _close_gaps(params, ledger, account, require_module):
-    # type: (Dict[str, Any], Ledger, Account, Callable[[], None]) -> None
+    # type: (dict[str, t.Any], Ledger, Account, t.Callable[[], None]) -> None
     """Backfill the work of each open gap, oldest first, and record it as dealt with."""
     outages = ledger.recorded_outages()
 
@@ -110,7 +110,7 @@ def _close_gaps(params, ledger, account, require_module):
     policy = Policy(params["enabled"], params["limit"], checkpoint=checkpoint)
     is_v2 = bool(params["bolt_path"])
     connection = dict(params, timeout=REQUEST_LIFETIME, is_backfill=True)
-    server = TaskServer(connection) if is_v2 else node_client.Api(connection)  # type: Any
+    server = TaskServer(connection) if is_v2 else node_client.Api(connection)  # type: t.Any
     gaps = ledger.gaps(params["delay"], _start_time(server, policy))
     if gaps and params["conversion"]:
         # After the rollback of a conversion, continuous queries have not run since 1.x was stopped for it.
@@ -129,7 +129,7 @@ def _close_gaps(params, ledger, account, require_module):
 
 
 def _start_time(server, policy):
-    # type: (Any, Policy) -> float
+    # type: (t.Any, Policy) -> float
     """Return when the server started, or else the present."""
     started = server.started()
     if started and started[0]:

@@ -24,8 +24,8 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
-from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import IDLE_CQ_STATISTICS
 from ..api.live import QUOTED
 from ..api.query import quote
@@ -59,7 +59,7 @@ def _masked(text):
 
 
 def _outer_keyword(masked, keyword):
-    # type: (str, str) -> Optional[int]
+    # type: (str, str) -> t.Optional[int]
     """Return the position of a keyword outside of any subquery, or None."""
     for match in re.finditer(keyword, masked):
         before = masked[: match.start()]
@@ -75,7 +75,7 @@ class ContinuousQuery(Job):
     """
 
     def __init__(self, api, name, database, text):
-        # type: (Any, str, str, str) -> None
+        # type: (t.Any, str, str, str) -> None
         super(ContinuousQuery, self).__init__(name)
         self._api = api
         self._database = database
@@ -131,11 +131,11 @@ class ContinuousQuery(Job):
             functions=set(re.findall(r"(\w+)\(", masked[: into.start()])) - set(ARITHMETIC),
             fills=self._has_fill and " fill(none)" not in masked[group_by:],
         )
-        self._found = []  # type: List[measurements.Measurement]
+        self._found = []  # type: list[measurements.Measurement]
         self.obstacle = _obstacle(masked, has_overlap=self._span > max(self._every, self.interval))
 
     def times(self, first, last):
-        # type: (float, float) -> List[int]
+        # type: (float, float) -> list[int]
         """Return the times in a period at which the server computes an interval for the last time."""
         times = []
         with _local_time(self._zone):
@@ -156,7 +156,7 @@ class ContinuousQuery(Job):
             return self._floor(int(last), self._every) >= first
 
     def recomputed_range(self, first, last):
-        # type: (int, int) -> Optional[TimeRange]
+        # type: (int, int) -> t.Optional[TimeRange]
         start = self.time_range(first).start
         return TimeRange(start, max(self.time_range(last).end, start + self.interval))
 
@@ -178,15 +178,15 @@ class ContinuousQuery(Job):
         return False
 
     def preview(self, moment):
-        # type: (int) -> Dict[Key, Any]
+        # type: (int) -> dict[Key, t.Any]
         return self._preview(moment, self.parts())
 
     def possible_keys(self, moment):
-        # type: (int) -> Set[Key]
+        # type: (int) -> set[Key]
         return set(self._preview(moment, self.parts(keeps_types=False)))
 
     def _preview(self, moment, sources):
-        # type: (int, List[str]) -> Dict[Key, Any]
+        # type: (int, list[str]) -> dict[Key, t.Any]
         tail = self._tail
         if not self._has_fill:
             # INTO implies it (query/iterator.go). Otherwise count() would return 0 for an empty interval.
@@ -196,8 +196,8 @@ class ContinuousQuery(Job):
         return self._collect(self._statements(self._select, sources, moment, tail))
 
     def stored(self, moment, keys):
-        # type: (int, Set[Key]) -> Dict[Key, Any]
-        fields_by_name = collections.defaultdict(set)  # type: Dict[str, Set[str]]
+        # type: (int, set[Key]) -> dict[Key, t.Any]
+        fields_by_name = collections.defaultdict(set)  # type: dict[str, set[str]]
         for key in keys:
             fields_by_name[key.measurement].add(key.field)
         where = _where(self.time_range(moment))
@@ -217,35 +217,35 @@ class ContinuousQuery(Job):
         return len(self._source_texts) == 1 and bool(self.sources[0].measurements)
 
     def fields(self):
-        # type: () -> Set[str]
+        # type: () -> set[str]
         """Return the fields that the query may read, in any of its measurements."""
         return {field for each in self._measurements() for field in each.fields}
 
     def parts(self, keeps_types=True):
-        # type: (bool) -> List[str]
+        # type: (bool) -> list[str]
         """Return each measurement as a source, as measurements.parts() does."""
         if self.has_one_measurement():
             return self._source_texts
         return measurements.parts(self._measurements(), self._usage, keeps_types)
 
     def _measurements(self):
-        # type: () -> List[measurements.Measurement]
+        # type: () -> list[measurements.Measurement]
         if not self._found:
             self._found = measurements.find(self._api, list(zip(self._source_texts, self.sources)), self._usage)
         return self._found
 
     def _statements(self, head, sources, moment, tail):
-        # type: (str, List[str], int, str) -> List[str]
+        # type: (str, list[str], int, str) -> list[str]
         """Return the statements of a run, one for each measurement."""
         where = _where(self.time_range(moment), self._condition)
         return [head + u" FROM " + source + where + tail for source in sources]
 
     def _collect(self, statements):
-        # type: (List[str]) -> Dict[Key, Any]
+        # type: (list[str]) -> dict[Key, t.Any]
         return collect(itertools.chain.from_iterable(self._values(statement) for statement in statements))
 
     def _values(self, statement):
-        # type: (str) -> Iterator[Tuple[Key, Any]]
+        # type: (str) -> t.Iterator[tuple[Key, t.Any]]
         """Yield the values that a SELECT returns, under the keys that they have in the target."""
         bucket = (self._target.database, self._target.policy)
         for series in self._api.series(statement, self._database):
@@ -286,7 +286,7 @@ class ContinuousQuery(Job):
 
 
 def _select(fields, source):
-    # type: (Iterable[str], str) -> str
+    # type: (t.Iterable[str], str) -> str
     return u"SELECT {0} FROM {1}".format(u", ".join(quote(field) for field in sorted(fields)), source)
 
 
@@ -299,7 +299,7 @@ def _where(period, condition=u""):
 
 
 def _original(text, match, group):
-    # type: (str, Any, str) -> str
+    # type: (str, t.Any, str) -> str
     """Return the part of a text that a group has matched in its masked copy."""
     return text[match.start(group) : match.end(group)]
 
@@ -331,7 +331,7 @@ def _obstacle(masked, has_overlap):
 
 
 def _places(select, into):
-    # type: (str, Any) -> Tuple[List[Place], List[Place]]
+    # type: (str, t.Any) -> tuple[list[Place], list[Place]]
     """Return the sources and the targets of a statement. into: the match of INTO in its masked copy."""
     masked = _masked(select)
     end = _outer_keyword(masked, " WHERE | GROUP BY ") or len(masked)
@@ -356,7 +356,7 @@ def _pattern(measurement):
 
 
 def _place(select, match):
-    # type: (str, Any) -> Place
+    # type: (str, t.Any) -> Place
     """Return the place that PLACE has matched in a statement's masked copy."""
     database = _unquoted(_original(select, match, "database"))
     policy = _unquoted(_original(select, match, "policy"))
@@ -398,7 +398,7 @@ def _zone_offset(moment):
 
 @contextlib.contextmanager
 def _local_time(zone):
-    # type: (str) -> Iterator[None]
+    # type: (str) -> t.Iterator[None]
     """Let the process use a time zone. Python has no other access to zones before 3.9."""
     former = os.environ.get("TZ")
     os.environ["TZ"] = str(zone or "UTC")
@@ -413,7 +413,7 @@ def _local_time(zone):
 
 
 def query_jobs(api, account):
-    # type: (Any, Account) -> List[Job]
+    # type: (t.Any, Account) -> list[Job]
     """Return the continuous queries that the server executes. One that is not understood is listed as not checked."""
     rows = api.query(u"SHOW CONTINUOUS QUERIES")
     # A server on which they are turned off has no statistics for them. Before 1.0, it has none until one has run.
@@ -422,7 +422,7 @@ def query_jobs(api, account):
             cause = "this version does not show whether they are enabled"
             account.not_checked("whether continuous queries have missed an interval", cause)
         return []
-    jobs = []  # type: List[Job]
+    jobs = []  # type: list[Job]
     for row in rows:
         name = query_name(row["name"], row["_name"])
         try:

@@ -19,11 +19,11 @@ import collections
 import os
 import uuid
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.command import PATH
 from ..._host.job import monotonic
 from ..._runtime.host import Limits
-from ..._typing import Any, Callable, Dict, List, Set  # noqa: F401
 from ..server import rehearsal
 from ..v2 import settings
 from .tasks import TaskServer
@@ -49,13 +49,13 @@ class EmptyServer(rehearsal.Sandbox):
     is_up = listens = rehearsal.V2_ADDRESS
 
     def errors(self, candidates, timeout):
-        # type: (List[Candidate], int) -> Dict[str, str]
+        # type: (list[Candidate], int) -> dict[str, str]
         """Start the server, and return by task name the error of each dry run, or "". One without an answer is left out."""
         self._start_empty()
         connection = {"url": "http://" + self.address, "certificate": None, "username": None, "password": None}
         server = TaskServer(dict(connection, token=uuid.uuid4().hex, timeout=timeout, bolt_path=""))
         server.is_clone = True
-        buckets = set()  # type: Set[str]
+        buckets = set()  # type: set[str]
         for candidate in candidates:
             buckets.update(candidate.script.reads)
         organization = server.set_up(buckets)
@@ -87,7 +87,7 @@ class EmptyServer(rehearsal.Sandbox):
 
 
 def broken_tasks(server, target, running, timeout):
-    # type: (TaskServer, Callable[[], Any], Callable[[], Any], int) -> Dict[str, str]
+    # type: (TaskServer, t.Callable[[], t.Any], t.Callable[[], t.Any], int) -> dict[str, str]
     """Return by task name the errors that only another version has. Raises FleetError.
 
     target, running: functions that return the EmptyServer of each version.

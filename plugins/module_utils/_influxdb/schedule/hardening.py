@@ -16,8 +16,8 @@ import binascii
 import re
 import socket
 
+from ... import _annotations as t  # noqa: F401
 from ..._runtime.current import runtime
-from ..._typing import Callable, List  # noqa: F401
 
 ADDED_RANGES = (
     "0.0.0.0/8",
@@ -44,7 +44,7 @@ URL_HOST = re.compile(r'"[a-z][a-z0-9+]*://(?:[^/@"\s]*@)?(?:\[([0-9A-Fa-f:.]+)\
 
 
 def resolve(host):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the addresses that a host has in the server's network, or none if it cannot be resolved."""
     try:
         with runtime().network():
@@ -55,7 +55,7 @@ def resolve(host):
 
 
 def refusal(flux, addresses_of=resolve):
-    # type: (str, Callable[[str], List[str]]) -> str
+    # type: (str, t.Callable[[str], list[str]]) -> str
     """Return why the stricter version refuses a destination of a script, or ""."""
     without_comments = re.sub(r"(?m)^\s*//.*$", "", flux)
     for address_v6, name in URL_HOST.findall(without_comments):

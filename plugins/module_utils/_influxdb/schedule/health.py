@@ -20,11 +20,11 @@ __metaclass__ = type
 import collections
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list, problem_of
 from ..._evidence import not_checked
 from ..._service.observer import digest
 from ..._service.rule import RUNS
-from ..._typing import Any, Callable, Dict, List, Optional, Sequence  # noqa: F401
 from .forecast import Candidate
 from .tasks import Run, Task, TaskServer, active_tasks  # noqa: F401 (read by type comments)
 
@@ -58,15 +58,15 @@ class TaskHealth(object):
     """
 
     def __init__(self, server, started, dry_run_errors, now=time.time):
-        # type: (TaskServer, float, Callable[[List[Candidate]], Dict[str, str]], Callable[[], float]) -> None
+        # type: (TaskServer, float, t.Callable[[list[Candidate]], dict[str, str]], t.Callable[[], float]) -> None
         self._server = server
         self._dry_run_errors = dry_run_errors
         self._started = started
         self._now = now
-        self._histories = {}  # type: Dict[str, Dict[str, List[Run]]]
+        self._histories = {}  # type: dict[str, dict[str, list[Run]]]
 
     def before(self, with_dry_runs):
-        # type: (bool) -> Dict[str, Any]
+        # type: (bool) -> dict[str, t.Any]
         """Return the kind jobs, and tasks: by id, what after() needs.
 
         That is the name, the digest of the script, the time for which a dry run has passed or None, and is_steady.
@@ -76,7 +76,7 @@ class TaskHealth(object):
         records = {}
         tasks = self._server.tasks()
         moments = {task: task.latest_success or int(self._now()) for task in tasks if not task.last_run_failed}
-        dry_runs = {}  # type: Dict[str, DryRun]
+        dry_runs = {}  # type: dict[str, DryRun]
         if with_dry_runs:
             dry_runs = self._dry_runs(moments)
         for task in tasks:
@@ -97,7 +97,7 @@ class TaskHealth(object):
         return {"jobs": jobs, "tasks": records}
 
     def after(self, baseline):
-        # type: (Dict[str, Any]) -> Dict[str, Any]
+        # type: (dict[str, t.Any]) -> dict[str, t.Any]
         """Return the kind jobs for the tasks of a baseline, and unchecked.
 
         A task that is lost is only unchecked here. The verification of the data finds it.
@@ -115,7 +115,7 @@ class TaskHealth(object):
                 moments[task] = moment
         dry_runs = self._dry_runs(moments)
         jobs = dict(baseline["jobs"])
-        names_by_cause = collections.defaultdict(list)  # type: Dict[str, List[str]]
+        names_by_cause = collections.defaultdict(list)  # type: dict[str, list[str]]
         temporary_causes = set()
         for task_id, recorded in sorted(baseline["tasks"].items()):
             name = recorded["name"]
@@ -139,7 +139,7 @@ class TaskHealth(object):
         return not task.last_run_failed and task.latest_success > self._started
 
     def _error(self, task, recorded, dry_runs):
-        # type: (Optional[Task], Dict[str, Any], Dict[str, DryRun]) -> str
+        # type: (t.Optional[Task], dict[str, t.Any], dict[str, DryRun]) -> str
         """Return why a task that worked fails now, or "" if it works. Raises NoEvidence."""
         if not task or digest(task.flux) != recorded["script"]:
             raise NoEvidence("edited, deactivated or deleted during the change")
@@ -163,7 +163,7 @@ class TaskHealth(object):
         raise NoRunYet(NO_RUN_YET + ", and no dry run was possible")
 
     def _runs(self, task):
-        # type: (Task) -> List[Run]
+        # type: (Task) -> list[Run]
         """Return the recent runs since the start, or none if the history cannot be read."""
         if task.organization not in self._histories:
             since = max(self._started, self._now() - HISTORY_SECONDS)
@@ -174,7 +174,7 @@ class TaskHealth(object):
         return self._histories[task.organization].get(task.id, [])
 
     def _has_failed_here(self, task, recorded, passes_dry_run):
-        # type: (Task, Dict[str, Any], bool) -> bool
+        # type: (Task, dict[str, t.Any], bool) -> bool
         """Return whether the last run, which has failed, is one of this process, and not one that the stop cancelled.
 
         Raises NoEvidence if the failure may have another cause than the change.
@@ -205,7 +205,7 @@ class TaskHealth(object):
             raise NoEvidence(problem_of(error))
 
     def _dry_runs(self, moments):
-        # type: (Dict[Task, int]) -> Dict[str, DryRun]
+        # type: (dict[Task, int]) -> dict[str, DryRun]
         """Run tasks without their effects, each for a scheduled time. Return by name those that were possible."""
         candidates = []
         deadline = self._now() + PARSING_SECONDS
@@ -233,7 +233,7 @@ def _sentence(subject, cause):
 
 
 def failing(bolt_path, baseline, outages=()):
-    # type: (str, Dict[str, Any], Sequence[Dict[str, Any]]) -> List[str]
+    # type: (str, dict[str, t.Any], t.Sequence[dict[str, t.Any]]) -> list[str]
     """Name the tasks that have succeeded once, and whose last run has failed.
 
     baseline: the observation before the last change, or {}. A task that has been failing since then is left out.

@@ -14,8 +14,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401
 
 MAX_VALUES = 250000
 """The values of one run are compared in the memory of the database's host."""
@@ -40,18 +40,18 @@ class Job(object):
         self.name = name
         self.offset = 0
         """The seconds by which a run starts after its scheduled time."""
-        self.sources = []  # type: List[Place]
+        self.sources = []  # type: list[Place]
         self.targets = [Place("", "", (), "")]
         self.obstacle = "its definition is not understood"
         """Why the definition permits no backfill. Such a job is never previewed or executed."""
         self.fills_own_gaps = False
         self.resumed = 0
         """The run that the server is executing again, if any."""
-        self.outcomes = {}  # type: Dict[int, bool]
+        self.outcomes = {}  # type: dict[int, bool]
         """Whether each run has succeeded, as far as the server keeps a history."""
 
     def times(self, first, last):
-        # type: (float, float) -> List[int]
+        # type: (float, float) -> list[int]
         """Return the runs of a period, or none if the schedule is not understood."""
         return []
 
@@ -61,7 +61,7 @@ class Job(object):
         return True
 
     def recomputed_range(self, first, last):
-        # type: (int, int) -> Optional[TimeRange]
+        # type: (int, int) -> t.Optional[TimeRange]
         """Return the range over which an operator recomputes some runs, or None if that takes their scheduled times."""
         return None  # noqa: RET501 (subclasses return values)
 
@@ -71,12 +71,12 @@ class Job(object):
         raise NotImplementedError
 
     def preview(self, moment):
-        # type: (int) -> Dict[Key, Any]
+        # type: (int) -> dict[Key, t.Any]
         """Return the values that a run would write now."""
         raise NotImplementedError
 
     def possible_keys(self, moment):
-        # type: (int) -> Set[Key]
+        # type: (int) -> set[Key]
         """Return at least the keys that a run would write now. These can be known where its values are not."""
         return set(self.preview(moment))
 
@@ -86,7 +86,7 @@ class Job(object):
         return True
 
     def stored(self, moment, keys):
-        # type: (int, Set[Key]) -> Dict[Key, Any]
+        # type: (int, set[Key]) -> dict[Key, t.Any]
         """Return what the targets hold for the keys of a run's preview, and perhaps more."""
         raise NotImplementedError
 
@@ -97,9 +97,9 @@ class Job(object):
 
 
 def collect(pairs):
-    # type: (Iterable[Tuple[Key, Any]]) -> Dict[Key, Any]
+    # type: (t.Iterable[tuple[Key, t.Any]]) -> dict[Key, t.Any]
     """Return values by key. Raises FleetError if they are too many, or if their order would decide what is stored."""
-    values = {}  # type: Dict[Key, Any]
+    values = {}  # type: dict[Key, t.Any]
     for key, value in pairs:
         if values.get(key, value) != value:
             raise FleetError("it writes several values to one point")
@@ -110,7 +110,7 @@ def collect(pairs):
 
 
 def may_overlap(places, others):
-    # type: (List[Place], List[Place]) -> bool
+    # type: (list[Place], list[Place]) -> bool
     """Return whether two lists of places can have a measurement in common."""
     return any(_may_be_same(first, second) for first, second in itertools.product(places, others))
 

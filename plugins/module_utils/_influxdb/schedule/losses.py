@@ -20,11 +20,11 @@ import os
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
 from ..._host.files import remove_file
 from ..._host.paths import matches, os_path, path_text, status, unless_removed
 from ..._host.store import read_json
-from ..._typing import Any, Dict, List, Set  # noqa: F401
 from ..api.timestamps import BILLION, parse_time
 from ..formats import shard, tombstones, tsm_file, wal
 from ..storage import delete_log
@@ -51,16 +51,16 @@ class Losses(object):
     """The losses since an outages.Outage. api: a client of the server. params: data_dir, wal_dir and state_dir."""
 
     def __init__(self, api, params, outage):
-        # type: (Any, Dict[str, Any], Any) -> None
+        # type: (t.Any, dict[str, t.Any], t.Any) -> None
         self._api = api
-        self._shards = {}  # type: Dict[Any, List[Shard]]
+        self._shards = {}  # type: dict[t.Any, list[Shard]]
         self._data_dir = os_path(params["data_dir"] or "")
         self._wal_dir = os_path(params["wal_dir"] or "")
         self._outage = outage
-        self._by_shard = collections.defaultdict(set)  # type: Dict[str, Set[Delete]]
-        self._positions = {}  # type: Dict[str, int]
+        self._by_shard = collections.defaultdict(set)  # type: dict[str, set[Delete]]
+        self._positions = {}  # type: dict[str, int]
         """By path, the bytes that were read. A file only grows."""
-        self._files_at_stop = {}  # type: Dict[str, Any]
+        self._files_at_stop = {}  # type: dict[str, t.Any]
         """By shard, the files in the swap's snapshot."""
         self._log = delete_log.DeleteLog("")
         for snapshot_dir in matches(os_path(params["state_dir"]), SNAPSHOTS):
@@ -92,7 +92,7 @@ class Losses(object):
         return Loss("", possible)
 
     def _shards_of(self, place):
-        # type: (Place) -> List[Shard]
+        # type: (Place) -> list[Shard]
         if not self._shards:
             for listed in self._api.shards():
                 names = (to_native(listed["database"]), to_native(listed["policy"]))
@@ -123,7 +123,7 @@ class Losses(object):
         return False
 
     def _deletes_in(self, shard_path):
-        # type: (str) -> Set[Delete]
+        # type: (str) -> set[Delete]
         """Return the deletes that a shard's files show, or have shown in an earlier call."""
         deletes = self._by_shard[shard_path]
         data_dir = os.path.join(self._data_dir, shard_path)
@@ -139,7 +139,7 @@ class Losses(object):
         return deletes
 
     def _read_tombstones(self, path, shard_path, deletes):
-        # type: (str, str, Set[Delete]) -> None
+        # type: (str, str, set[Delete]) -> None
         """Add all entries of a file that has grown since it was read, or since the stop."""
         size = os.path.getsize(path)
         known_size = self._positions.get(path, self._size_at_stop(shard_path, path))
@@ -165,7 +165,7 @@ def end_delete_logs(state_dir):
 
 
 def _shard(listed):
-    # type: (Dict[str, Any]) -> Shard
+    # type: (dict[str, t.Any]) -> Shard
     start = parse_time(listed["start"]) // BILLION
     end = parse_time(listed["end"]) // BILLION
     expiry = parse_time(listed["expiry"] or listed["end"]) // BILLION
@@ -174,7 +174,7 @@ def _shard(listed):
 
 
 def _cover(shards, start, end):
-    # type: (List[Shard], int, int) -> bool
+    # type: (list[Shard], int, int) -> bool
     """Return whether shards exist for all of a period. One that was dropped leaves no other trace."""
     covered_until = start
     for each in sorted(shards):
@@ -184,7 +184,7 @@ def _cover(shards, start, end):
 
 
 def _modified(directory, suffix, since):
-    # type: (str, str, float) -> List[str]
+    # type: (str, str, float) -> list[str]
     """Return the paths of the files of one kind that have content, and were modified since a time."""
     paths = []
     for name in shard.names(directory, suffix):

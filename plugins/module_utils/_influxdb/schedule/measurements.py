@@ -18,8 +18,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Dict, List, Set  # noqa: F401
 from ..api.query import quote
 from .job import TOO_LARGE
 
@@ -35,11 +35,11 @@ Usage = collections.namedtuple("Usage", ["selection", "condition", "has_wildcard
 
 
 def find(api, sources, usage):
-    # type: (Any, List[Any], Usage) -> List[Measurement]
+    # type: (t.Any, list[t.Any], Usage) -> list[Measurement]
     """Return the measurements with the fields that a statement may use. sources: the text and the Place of each."""
     measurements = []
     for text, place in sources:
-        fields_by_name = collections.defaultdict(dict)  # type: Dict[str, Dict[str, Set[str]]]
+        fields_by_name = collections.defaultdict(dict)  # type: dict[str, dict[str, set[str]]]
         for row in api.stream(u"SHOW FIELD KEYS FROM " + text, place.database):
             field = row["fieldKey"]
             if usage.has_wildcard or _mentions(usage.selection, field) or _mentions(usage.condition, field):
@@ -52,7 +52,7 @@ def find(api, sources, usage):
 
 
 def parts(measurements, usage, keeps_types=True):
-    # type: (List[Measurement], Usage, bool) -> List[str]
+    # type: (list[Measurement], Usage, bool) -> list[str]
     """Return the source of each part. Raises FleetError if the parts could have another result than the whole.
 
     Without keeps_types, they still have all its values, but perhaps in other types, and further ones.
@@ -62,14 +62,14 @@ def parts(measurements, usage, keeps_types=True):
     is_float = usage.functions <= ALWAYS_FLOAT
     if is_float:
         measurements = [each for each in measurements if _has_numbers(each)]
-    types_by_field = collections.defaultdict(list)  # type: Dict[str, List[Set[str]]]
+    types_by_field = collections.defaultdict(list)  # type: dict[str, list[set[str]]]
     for each in measurements:
         for field, types in each.fields.items():
             types_by_field[field].append(types)
     for field, occurrences in types_by_field.items():
         if len(occurrences) < len(measurements) and (usage.fills or _mentions(usage.condition, field)):
             raise FleetError("it fills or compares a field that only some of its measurements have")
-        all_types = set().union(*occurrences)  # type: Set[str]
+        all_types = set().union(*occurrences)  # type: set[str]
         counts_numbers = usage.functions - ALWAYS_FLOAT == {"count"} and all_types <= NUMBERS
         has_mixed_types = len(occurrences) > 1 and len(all_types) > 1
         if keeps_types and has_mixed_types and not is_float and not counts_numbers:

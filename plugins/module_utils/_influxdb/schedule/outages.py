@@ -20,11 +20,11 @@ __metaclass__ = type
 import collections
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._evidence import not_checked
 from ..._host import run_state
 from ..._host.store import read_json, write_json
-from ..._typing import Any, Dict, List  # noqa: F401
 from .job import Job  # noqa: F401 (read by type comments)
 from .tasks import rfc3339
 
@@ -45,7 +45,7 @@ class Gap(object):
     def __init__(self, since):
         # type: (float) -> None
         self.since = since
-        self.outages = []  # type: List[Outage]
+        self.outages = []  # type: list[Outage]
 
     @property
     def resent(self):
@@ -53,7 +53,7 @@ class Gap(object):
         return float(max(outage.resent for outage in self.outages))
 
     def extend_back(self, moment, recorded):
-        # type: (float, List[Dict[str, Any]]) -> None
+        # type: (float, list[dict[str, t.Any]]) -> None
         """Add the period from a time to the last start as one outage.
 
         If the time is within a recorded outage, the period begins with that one's stop.
@@ -80,18 +80,18 @@ class Ledger(object):
             raise FleetError("{0} has an unknown format".format(self._path), remedy="update the collection")
 
     def recorded_outages(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return stopped and up of each outage. up is None if the swap never saw the server respond."""
         return run_state.influxdb_outages(self._state_dir)
 
     def gaps(self, delay, server_start):
-        # type: (int, float) -> List[Gap]
+        # type: (int, float) -> list[Gap]
         """Return the outages that are not dealt with yet, in groups of related ones.
 
         delay: the seconds after a start that writers get at least to resend.
         server_start: ends an outage whose swap was killed before the server responded.
         """
-        gaps = []  # type: List[Gap]
+        gaps = []  # type: list[Gap]
         previous_up = 0.0
         for recorded in self.recorded_outages():
             stopped = recorded["stopped"]
@@ -116,19 +116,19 @@ class Account(object):
 
     def __init__(self):
         # type: () -> None
-        self._backfilled = collections.defaultdict(list)  # type: Dict[str, List[str]]
-        self._missed = collections.defaultdict(list)  # type: Dict[str, List[str]]
-        self.unchecked = []  # type: List[Dict[str, str]]
+        self._backfilled = collections.defaultdict(list)  # type: dict[str, list[str]]
+        self._missed = collections.defaultdict(list)  # type: dict[str, list[str]]
+        self.unchecked = []  # type: list[dict[str, str]]
         self.has_failures = False
         """A task has failed since the last start."""
         self.changed = False
 
     def backfilled(self, job, times):
-        # type: (Job, List[int]) -> None
+        # type: (Job, list[int]) -> None
         self._backfilled[job.name].append(_describe_runs(job, times))
 
     def missed(self, job, times, reason):
-        # type: (Job, List[int], str) -> None
+        # type: (Job, list[int], str) -> None
         self._missed[job.name].append("{0} ({1})".format(_describe_runs(job, times), reason))
 
     def missed_period(self, job, start, end):
@@ -142,17 +142,17 @@ class Account(object):
         self.unchecked.append(not_checked(question, cause))
 
     def sentences(self):
-        # type: () -> Dict[str, List[str]]
+        # type: () -> dict[str, list[str]]
         return {"made_up": _sentences(self._backfilled), "missed": _sentences(self._missed)}
 
 
 def _sentences(parts_by_name):
-    # type: (Dict[str, List[str]]) -> List[str]
+    # type: (dict[str, list[str]]) -> list[str]
     return ["{0}: {1}".format(name, "; ".join(parts)) for name, parts in sorted(parts_by_name.items())]
 
 
 def _describe_runs(job, times):
-    # type: (Job, List[int]) -> str
+    # type: (Job, list[int]) -> str
     """Describe consecutive runs."""
     noun = "run" if len(times) == 1 else "runs"
     return "{0} {1} {2}".format(len(times), noun, _describe_period(job, times[0], times[-1]))

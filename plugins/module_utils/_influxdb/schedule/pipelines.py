@@ -18,8 +18,8 @@ __metaclass__ = type
 
 import collections
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, Dict, List, Set, Tuple  # noqa: F401
 from .script import WRITERS, Script, arguments_of, called, key_of, nodes_of  # noqa: F401 (read by type comments)
 from .strings import pattern_of
 from .timetable import duration
@@ -51,7 +51,7 @@ class Pipeline(object):
     """A statement on the allow-list. Raises FleetError with the reason for any other. Times are in seconds."""
 
     def __init__(self, script, expression):
-        # type: (Script, Dict[str, Any]) -> None
+        # type: (Script, dict[str, t.Any]) -> None
         self._script = script
         self.calls = _calls(script, expression)
         names = [called(call) for call in self.calls]
@@ -81,7 +81,7 @@ class Pipeline(object):
         return any((moment + bound - self.window_offset) % self.window for bound in (self.start, self.stop))
 
     def _admit(self, call):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         name = self._built_in(call["callee"])
         arguments = arguments_of(call)
         if name in ROW_STEPS:
@@ -100,13 +100,13 @@ class Pipeline(object):
             self.window_offset = self._seconds(arguments.get("offset"))
 
     def _built_in(self, expression):
-        # type: (Dict[str, Any]) -> str
+        # type: (dict[str, t.Any]) -> str
         """Return the name of an identifier that the script does not define, or ""."""
         name = str(expression.get("name", ""))
         return "" if name in self._script.definitions else name
 
     def _require_pure(self, expressions):
-        # type: (List[Any]) -> None
+        # type: (list[t.Any]) -> None
         trees = [expressions, self._script.dependencies(expressions)]
         for call in nodes_of(trees, "CallExpression"):
             callee = call["callee"]
@@ -116,7 +116,7 @@ class Pipeline(object):
             raise FleetError("it computes with timestamps")
 
     def _seconds(self, expression):
-        # type: (Any) -> int
+        # type: (t.Any) -> int
         """Return a fixed duration. None and now() are 0."""
         if not expression:
             return 0
@@ -131,7 +131,7 @@ class Pipeline(object):
 
 
 def pipelines_of(script):
-    # type: (Script) -> List[Pipeline]
+    # type: (Script) -> list[Pipeline]
     """Return the pipelines of a script on the allow-list. Raises FleetError with the reason for any other."""
     if script.sends:
         raise FleetError("it may send data or notifications")
@@ -144,7 +144,7 @@ def pipelines_of(script):
 
 
 def targets_of(script):
-    # type: (Script) -> List[Target]
+    # type: (Script) -> list[Target]
     """Return what each write may reach. Its measurements are empty if they could be any."""
     pipes = {id(pipe["call"]): pipe for pipe in nodes_of(script.statements, "PipeExpression")}
     targets = []
@@ -155,7 +155,7 @@ def targets_of(script):
         arguments = arguments_of(call)
         bucket = pattern_of(script, arguments.get("bucket") or arguments.get("bucketID") or {})
         organization = arguments.get("org") or arguments.get("orgID")
-        written = set()  # type: Set[str]
+        written = set()  # type: set[str]
         if id(call) in pipes and called(call) in WRITERS and "measurementColumn" not in arguments:
             _read, written = _measurements(script, _calls(script, pipes[id(call)]))
         targets.append(Target(pattern_of(script, organization) if organization else "", bucket, written))
@@ -163,7 +163,7 @@ def targets_of(script):
 
 
 def _writes(script):
-    # type: (Script) -> List[Dict[str, Any]]
+    # type: (Script) -> list[dict[str, t.Any]]
     """Return the calls of to(), and those that may be to() under another name."""
     writes = []
     for call in nodes_of(script.statements, "CallExpression"):
@@ -190,7 +190,7 @@ def fills_own_gaps(script):
 
 
 def _calls(script, expression):
-    # type: (Script, Dict[str, Any]) -> List[Dict[str, Any]]
+    # type: (Script, dict[str, t.Any]) -> list[dict[str, t.Any]]
     """Return the calls of a pipeline in order, through variables and without yield()."""
     stream = script.resolved(expression)
     if stream.get("type") == "CallExpression":
@@ -204,14 +204,14 @@ def _calls(script, expression):
 
 
 def _words(node):
-    # type: (Any) -> Set[str]
+    # type: (t.Any) -> set[str]
     return {key_of(word) for word in nodes_of(node, "Identifier") + nodes_of(node, "StringLiteral")}
 
 
 def _measurements(script, calls):
-    # type: (Script, List[Dict[str, Any]]) -> Tuple[Set[str], Set[str]]
+    # type: (Script, list[dict[str, t.Any]]) -> tuple[set[str], set[str]]
     """Return the measurements that a pipeline reads, and those that it writes. Each is empty if it could be any."""
-    read = set()  # type: Set[str]
+    read = set()  # type: set[str]
     renamed = None
     for call in calls:
         arguments = arguments_of(call)
@@ -228,7 +228,7 @@ def _measurements(script, calls):
 
 
 def _selected(script, condition):
-    # type: (Script, Dict[str, Any]) -> Set[str]
+    # type: (Script, dict[str, t.Any]) -> set[str]
     """Return the only measurements that can meet a filter's condition, or none if any could."""
     condition = script.resolved(condition)
     operator = condition.get("operator")

@@ -15,7 +15,7 @@ __metaclass__ = type
 
 import copy
 
-from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 MONITOR = "influxdata/influxdb/monitor"
 QUIET = frozenset(
@@ -68,16 +68,16 @@ class Script(object):
     """tree: the package that POST /api/v2/query/ast returns."""
 
     def __init__(self, tree):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         self._file = tree["files"][0]
         self._import_declarations = self._file.get("imports") or []
-        self._imports = {}  # type: Dict[str, str]
+        self._imports = {}  # type: dict[str, str]
         """The path of each package, by its name in the script."""
         for declaration in self._import_declarations:
             self._imports[_local_name(declaration)] = declaration["path"]["value"]
         self._senders = {name for name, path in self._imports.items() if path not in QUIET}
         self.statements = self._file["body"]
-        self.definitions = {}  # type: Dict[str, Any]
+        self.definitions = {}  # type: dict[str, t.Any]
         """The expression of each variable and option at the top level."""
         for statement in self.statements:
             if _defined(statement):
@@ -91,13 +91,13 @@ class Script(object):
 
     @property
     def reads(self):
-        # type: () -> Set[str]
+        # type: () -> set[str]
         """The names and ids of the buckets that are read, without computed ones."""
         calls = nodes_of(self._file, "CallExpression")
         return {self.bucket(call) for call in calls if called(call) == "from"} - {""}
 
     def bucket(self, call):
-        # type: (Dict[str, Any]) -> str
+        # type: (dict[str, t.Any]) -> str
         """Return the name or id of the bucket that a call reads or writes, or "" if it is computed."""
         if self.package(call["callee"]) == MONITOR:
             return MONITORING
@@ -105,7 +105,7 @@ class Script(object):
         return self.text(arguments.get("bucket") or arguments.get("bucketID") or {})
 
     def resolved(self, expression):
-        # type: (Dict[str, Any]) -> Dict[str, Any]
+        # type: (dict[str, t.Any]) -> dict[str, t.Any]
         """Return what a variable, a member such as task.every, or parentheses stand for. Otherwise the expression."""
         if expression.get("type") == "ParenExpression":
             return self.resolved(expression["expression"])
@@ -120,9 +120,9 @@ class Script(object):
         return expression
 
     def dependencies(self, node):
-        # type: (Any) -> Dict[str, Any]
+        # type: (t.Any) -> dict[str, t.Any]
         """Return the definitions that a tree uses, directly or through others."""
-        used = {}  # type: Dict[str, Any]
+        used = {}  # type: dict[str, t.Any]
         pending = _references(node)
         while pending:
             name = pending.pop()
@@ -132,7 +132,7 @@ class Script(object):
         return used
 
     def text(self, expression):
-        # type: (Dict[str, Any]) -> str
+        # type: (dict[str, t.Any]) -> str
         """Return the value of a literal string or of a variable that holds one, or "" for anything else."""
         literal = self.resolved(expression)
         if literal.get("type") == "StringLiteral":
@@ -140,13 +140,13 @@ class Script(object):
         return ""
 
     def package(self, expression):
-        # type: (Dict[str, Any]) -> str
+        # type: (dict[str, t.Any]) -> str
         """Return the path of the package of which an expression is a member, or ""."""
         owner = expression.get("object", {})
         return self._imports.get(owner.get("name"), "")
 
     def query_of(self, calls):
-        # type: (List[Dict[str, Any]]) -> Dict[str, Any]
+        # type: (list[dict[str, t.Any]]) -> dict[str, t.Any]
         """Return the tree of a query that has only a pipeline of some calls, and the definitions that they use."""
         stream = calls[0]
         for call in calls[1:]:
@@ -155,7 +155,7 @@ class Script(object):
         return self._query([statement for statement in self.statements if _defined(statement) in used], [stream])
 
     def dry_run(self):
-        # type: () -> Optional[Dict[str, Any]]
+        # type: () -> t.Optional[dict[str, t.Any]]
         """Return the tree of a query that does the script's work up to each effect, or None if none of it can run."""
         unsafe = self._senders.union(WRITERS)  # the names that the query must not mention
         definitions = []  # the assignments and options that stay
@@ -184,19 +184,19 @@ class Script(object):
         return self._query(definitions, streams)
 
     def _query(self, definitions, streams):
-        # type: (List[Any], List[Any]) -> Dict[str, Any]
+        # type: (list[t.Any], list[t.Any]) -> dict[str, t.Any]
         yields = [_yielded(stream, number) for number, stream in enumerate(streams)]
         query_file = dict(self._file, imports=self._quiet_imports(), body=definitions + yields)
         return {"type": "Package", "package": "main", "files": [query_file]}
 
     def _quiet_imports(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return the declarations of the packages that do not send."""
         declarations = self._import_declarations
         return [declaration for declaration in declarations if _local_name(declaration) not in self._senders]
 
     def _before_effect(self, expression, unsafe):
-        # type: (Dict[str, Any], Set[str]) -> Optional[Dict[str, Any]]
+        # type: (dict[str, t.Any], set[str]) -> t.Optional[dict[str, t.Any]]
         """Return the longest beginning of a pipeline that has no effect, or None."""
         while expression["type"] == "PipeExpression":
             expression = expression["argument"]
@@ -205,7 +205,7 @@ class Script(object):
         return None
 
     def _has_effect(self, expression, unsafe):
-        # type: (Dict[str, Any], Set[str]) -> bool
+        # type: (dict[str, t.Any], set[str]) -> bool
         """Return whether an expression mentions an unsafe name, a function that writes, or another server."""
         if unsafe.intersection(_references(expression)):
             return True
@@ -221,14 +221,14 @@ class Script(object):
 
 
 def _defined(statement):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return the name of the variable or option that a statement defines, or ""."""
     assignment = statement.get("assignment", statement)
     return str(assignment.get("id", {}).get("name", ""))
 
 
 def _local_name(declaration):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return the name under which a script imports a package: its alias, or the last part of its path."""
     if declaration.get("as"):
         return str(declaration["as"]["name"])
@@ -236,13 +236,13 @@ def _local_name(declaration):
 
 
 def key_of(node):
-    # type: (Dict[str, Any]) -> Any
+    # type: (dict[str, t.Any]) -> t.Any
     """Return the name in r.name or in r["name"]."""
     return node.get("name") or node.get("value")
 
 
 def called(call):
-    # type: (Dict[str, Any]) -> Any
+    # type: (dict[str, t.Any]) -> t.Any
     """Return the name of a called function, without its package."""
     callee = call["callee"]
     if "property" in callee:
@@ -251,7 +251,7 @@ def called(call):
 
 
 def arguments_of(call):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the arguments by name. f(bucket) stands for f(bucket: bucket)."""
     arguments = {}
     for record in call.get("arguments") or ():
@@ -261,13 +261,13 @@ def arguments_of(call):
 
 
 def _children(node):
-    # type: (Any) -> List[Any]
+    # type: (t.Any) -> list[t.Any]
     values = node.values() if isinstance(node, dict) else node
     return [value for value in values if isinstance(value, (dict, list))]
 
 
 def nodes_of(node, kind):
-    # type: (Any, str) -> List[Dict[str, Any]]
+    # type: (t.Any, str) -> list[dict[str, t.Any]]
     """Return all nodes of a type in a tree, each before those below it."""
     nodes = []
     if isinstance(node, dict) and node.get("type") == kind:
@@ -278,7 +278,7 @@ def nodes_of(node, kind):
 
 
 def _references(node):
-    # type: (Any) -> Set[str]
+    # type: (t.Any) -> set[str]
     """Return the variables that a tree mentions. The name of a member, or of an argument with a value, is none."""
     if isinstance(node, dict):
         if node.get("type") == "MemberExpression":
@@ -287,14 +287,14 @@ def _references(node):
             return _references(node.get("value") or node["key"])
         if node.get("type") in (None, "Identifier") and "name" in node:
             return {node["name"]}
-    names = set()  # type: Set[str]
+    names = set()  # type: set[str]
     for child in _children(node):
         names.update(_references(child))
     return names
 
 
 def _without_writes(node):
-    # type: (Any) -> Any
+    # type: (t.Any) -> t.Any
     """Take each to() out of its pipeline. It passes its input on, so the rest works as before."""
     if isinstance(node, list):
         return [_without_writes(child) for child in node]
@@ -306,7 +306,7 @@ def _without_writes(node):
 
 
 def _yielded(stream, number):
-    # type: (Dict[str, Any], int) -> Dict[str, Any]
+    # type: (dict[str, t.Any], int) -> dict[str, t.Any]
     """Return the statement that makes the server evaluate a stream."""
     if stream.get("type") == "PipeExpression" and called(stream["call"]) == "yield":
         return {"type": "ExpressionStatement", "expression": stream}

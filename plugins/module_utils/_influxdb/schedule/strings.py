@@ -13,7 +13,7 @@ __metaclass__ = type
 
 import re
 
-from ..._typing import Any, Dict, List  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from .script import Script, arguments_of, key_of, nodes_of  # noqa: F401 (Script is read by type comments)
 
 ANY = ".*"
@@ -27,7 +27,7 @@ def matches(pattern, text):
 
 
 def pattern_of(script, expression, depth=0):
-    # type: (Script, Dict[str, Any], int) -> str
+    # type: (Script, dict[str, t.Any], int) -> str
     """Return the pattern of an expression. depth: the number of variables that have led to it."""
     kind = expression.get("type", "Identifier")
     if kind in ("StringLiteral", "TextPart"):
@@ -40,7 +40,7 @@ def pattern_of(script, expression, depth=0):
         parts = [pattern_of(script, expression[side], depth) for side in ("left", "right")]
         return "".join(parts)
 
-    choices = []  # type: List[Dict[str, Any]]
+    choices = []  # type: list[dict[str, t.Any]]
     if kind == "ConditionalExpression":
         choices = [expression["consequent"], expression["alternate"]]
     elif kind == "Identifier" and "name" in expression and depth < MAX_DEPTH:
@@ -57,13 +57,13 @@ def pattern_of(script, expression, depth=0):
 
 
 def _member(record, name):
-    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], str) -> dict[str, t.Any]
     """Return a property of a literal record, or {}."""
     return dict(arguments_of({"arguments": [record]}).get(name, {}))
 
 
 def _values(script, name):
-    # type: (Script, str) -> List[Dict[str, Any]]
+    # type: (Script, str) -> list[dict[str, t.Any]]
     """Return the expressions that any variable or parameter of a name is given. {} stands for an unknown one."""
     assignments = nodes_of(script.statements, "VariableAssignment")
     values = [assignment["init"] for assignment in assignments if assignment["id"]["name"] == name]
@@ -76,7 +76,7 @@ def _values(script, name):
 
 
 def _arguments(script, function):
-    # type: (Script, Dict[str, Any]) -> List[Dict[str, Any]]
+    # type: (Script, dict[str, t.Any]) -> list[dict[str, t.Any]]
     """Return the arguments of each call of a function, or none if it may also be called in another way."""
     for name, definition in script.definitions.items():
         if definition is function:

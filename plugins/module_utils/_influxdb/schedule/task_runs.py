@@ -15,8 +15,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
-from ..._typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401
 from ..v2.flux import literal
 from ..v2.store import POLICY
 from .backfill import SCHEDULER_LAG, Policy  # noqa: F401 (Policy is read by type comments)
@@ -38,7 +38,7 @@ class TaskJob(Job):
     """organizations: all of the server, by id."""
 
     def __init__(self, server, task, organizations):
-        # type: (TaskServer, Task, Dict[str, Organization]) -> None
+        # type: (TaskServer, Task, dict[str, Organization]) -> None
         super(TaskJob, self).__init__(task.name)
         self._server = server
         self._task = task
@@ -47,9 +47,9 @@ class TaskJob(Job):
         self._buckets = self._own.buckets
         # Only the parameters org and orgID let a script write to another organization.
         self.targets = self._places(Target(ANY if "org" in task.flux else "", ANY, ()))
-        self._timetable = None  # type: Any
-        self._script = None  # type: Any
-        self._pipelines = []  # type: List[Pipeline]
+        self._timetable = None  # type: t.Any
+        self._script = None  # type: t.Any
+        self._pipelines = []  # type: list[Pipeline]
 
     def read_schedule(self):
         # type: () -> None
@@ -61,7 +61,7 @@ class TaskJob(Job):
         # type: (Gap) -> None
         """Inspect the script, and clear the obstacle. Raises FleetError with the reason if the task is not allowed."""
         self._script = self._server.script(self._task)
-        targets = []  # type: List[Place]
+        targets = []  # type: list[Place]
         for target in targets_of(self._script):
             targets += self._places(target)
         self.targets = targets
@@ -115,9 +115,9 @@ class TaskJob(Job):
         account.missed(self, [moment], "canceled by the stop, and started again as after a plain restart")
 
     def _places(self, target):
-        # type: (Target) -> List[Place]
+        # type: (Target) -> list[Place]
         """Return the buckets that a write may reach. A host that it names may be this server."""
-        ids = set()  # type: Set[str]
+        ids = set()  # type: set[str]
         for organization in self._organizations.values():
             if target.organization:
                 is_reached = any(matches(target.organization, name) for name in organization.names)
@@ -134,7 +134,7 @@ class TaskJob(Job):
         return bool(self.times(first - self.offset, last))
 
     def times(self, first, last):
-        # type: (float, float) -> List[int]
+        # type: (float, float) -> list[int]
         if not self._timetable:
             return []
         first = max(first, self._task.created + 1)
@@ -147,17 +147,17 @@ class TaskJob(Job):
         return TimeRange(moment + start, moment + stop)
 
     def preview(self, moment):
-        # type: (int) -> Dict[Key, Any]
-        pairs = []  # type: List[Tuple[Key, Any]]
+        # type: (int) -> dict[Key, t.Any]
+        pairs = []  # type: list[tuple[Key, t.Any]]
         for pipeline in self._pipelines:
             request = {"ast": self._script.query_of(pipeline.calls[:-1]), "now": rfc3339(moment)}
             pairs.extend(self._values(self._buckets[pipeline.target], request))
         return collect(pairs)
 
     def stored(self, moment, keys):
-        # type: (int, Set[Key]) -> Dict[Key, Any]
+        # type: (int, set[Key]) -> dict[Key, t.Any]
         start, end = self.time_range(moment)
-        pairs = []  # type: List[Tuple[Key, Any]]
+        pairs = []  # type: list[tuple[Key, t.Any]]
         for bucket, measurement in {(key.bucket, key.measurement) for key in keys}:
             # A window is usually stamped with its end.
             query = STORED.format(bucket, rfc3339(start), rfc3339(end + 1), "r._measurement == " + literal(measurement))
@@ -172,12 +172,12 @@ class TaskJob(Job):
                 raise FleetError("failed: " + error)
 
     def _values(self, bucket, request):
-        # type: (str, Dict[str, Any]) -> Iterator[Tuple[Key, Any]]
+        # type: (str, dict[str, t.Any]) -> t.Iterator[tuple[Key, t.Any]]
         """Yield the values of a query as to() would store them: without nulls, and with other strings as tags."""
         for row, types in self._server.rows(self._task.organization, request):
             if not set(row).issuperset(POINT_COLUMNS):
                 raise FleetError("its result lacks a column of a point")
-            value = row["_value"]  # type: Any
+            value = row["_value"]  # type: t.Any
             if not value:
                 continue
             if types["_value"] == "double":
@@ -188,13 +188,13 @@ class TaskJob(Job):
 
 
 def task_jobs(server, gap, policy, account):
-    # type: (TaskServer, Gap, Policy, Account) -> List[Job]
+    # type: (TaskServer, Gap, Policy, Account) -> list[Job]
     """Return the tasks that the server runs, after resuming their canceled runs."""
     tasks = server.tasks()
     if not tasks or not server.runs_tasks():
         return []
     organizations = server.organizations()
-    jobs = []  # type: List[Job]
+    jobs = []  # type: list[Job]
     for organization in sorted({task.organization for task in tasks}):
         try:
             history = server.history(organization, gap.since - 1, gap.resent)

@@ -19,11 +19,11 @@ import socket
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.procfs import mask_logins
 from ..._host.store import native
 from ..._stdlib import HTTPException
-from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api import live
 from ..api.timestamps import BILLION, format_time, parse_time
 from ..v2 import store
@@ -66,7 +66,7 @@ def rfc3339(seconds):
 
 
 def _seconds(text):
-    # type: (Optional[str]) -> float
+    # type: (t.Optional[str]) -> float
     """Return a time of the server, or 0 for its zero time."""
     if not text:
         return 0.0
@@ -74,7 +74,7 @@ def _seconds(text):
 
 
 def short_error(text):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return the server's error on one line, and of each URL in it only the scheme and the host."""
     words = []
     for word in mask_logins(to_native(text)).split():
@@ -90,7 +90,7 @@ class Task(object):
     """A record of the bolt file. latest_success and latest_failure are scheduled times, or 0."""
 
     def __init__(self, key, record):
-        # type: (str, Dict[str, Any]) -> None
+        # type: (str, dict[str, t.Any]) -> None
         self.id = key
         self.organization = record.get("orgID", "")
         self.flux = record.get("flux", "")
@@ -110,7 +110,7 @@ class Task(object):
         self.name = store.name_of(kind, key, record)
 
     def timetable(self):
-        # type: () -> Any
+        # type: () -> t.Any
         """Return the task's Interval or Cron. Raises FleetError if its schedule is not understood."""
         return timetable.parse(self._record.get("every", ""), self._record.get("cron", ""))
 
@@ -133,7 +133,7 @@ class Task(object):
 
 
 def active_tasks(bolt_path):
-    # type: (str) -> List[Task]
+    # type: (str) -> list[Task]
     """Return the tasks that are not inactive. Raises FleetError if the bolt file cannot be read."""
     metadata = store.Store(bolt_path, only=[store.TASKS])
     # Every version creates the bucket of tasks at its first start.
@@ -146,14 +146,14 @@ class TaskServer(Api2):
     """The requests that concern tasks. Each raises FleetError unless it gets a valid response."""
 
     def tasks(self):
-        # type: () -> List[Task]
+        # type: () -> list[Task]
         return active_tasks(self._bolt_path)
 
     def organizations(self):
-        # type: () -> Dict[str, Organization]
+        # type: () -> dict[str, Organization]
         """Return the organizations by id."""
         metadata = store.Store(self._bolt_path, only=[store.ORGANIZATIONS, store.BUCKETS])
-        organizations = collections.defaultdict(lambda: Organization(set(), {}))  # type: Dict[str, Organization]
+        organizations = collections.defaultdict(lambda: Organization(set(), {}))  # type: dict[str, Organization]
         for key, record in metadata.each(store.ORGANIZATIONS):
             organizations[key].names.update((key, record["name"]))
         for key, record in metadata.each(store.BUCKETS):
@@ -170,16 +170,16 @@ class TaskServer(Api2):
         return not config.get("no-tasks")
 
     def unfinished(self):
-        # type: () -> Set[Tuple[str, int]]
+        # type: () -> set[tuple[str, int]]
         return unfinished_runs(self._bolt_path)
 
     def history(self, organization, since, until):
-        # type: (str, float, float) -> Dict[str, List[Run]]
+        # type: (str, float, float) -> dict[str, list[Run]]
         """Return by task id the runs that were under way in a period or soon after it, in the order of their starts."""
         query = HISTORY.format(
             start=rfc3339(since - HISTORY_MARGIN), stop=rfc3339(until + HISTORY_MARGIN), since=rfc3339(since)
         )
-        runs = collections.defaultdict(list)  # type: Dict[str, List[Run]]
+        runs = collections.defaultdict(list)  # type: dict[str, list[Run]]
         try:
             for row, _types in self.rows(organization, {"query": query}):
                 run = Run(
@@ -215,7 +215,7 @@ class TaskServer(Api2):
         return str(run["id"])
 
     def set_up(self, buckets):
-        # type: (Set[str]) -> str
+        # type: (set[str]) -> str
         """Give an empty test server this client's token and some buckets. Return the id of its organization."""
         setup = {"username": "dbfleet", "org": "dbfleet", "bucket": "dbfleet", "token": self._token}
         created = self._post("/api/v2/setup", setup)
@@ -235,7 +235,7 @@ class TaskServer(Api2):
             raise FleetError("The server's response is not a syntax tree")
 
     def query_error(self, organization, tree, now):
-        # type: (str, Dict[str, Any], int) -> str
+        # type: (str, dict[str, t.Any], int) -> str
         """Execute a syntax tree without receiving its result, and return the server's error or ""."""
         path = "/api/v2/query?orgID=" + organization
         request = {"ast": tree, "now": rfc3339(now)}
@@ -247,7 +247,7 @@ class TaskServer(Api2):
         return _error(body)
 
     def rows(self, organization, request):
-        # type: (str, Dict[str, Any]) -> Iterator[Tuple[Dict[str, str], Dict[str, str]]]
+        # type: (str, dict[str, t.Any]) -> t.Iterator[tuple[dict[str, str], dict[str, str]]]
         """Send a Flux query, and yield the texts and the types of each row, by column."""
         path = "/api/v2/query?orgID=" + organization
         status, body = self._send("POST", path, dict(request, dialect={"annotations": ["datatype"]}))
@@ -256,8 +256,8 @@ class TaskServer(Api2):
         if len(body) >= MAX_RESPONSE:
             raise FleetError(TOO_LARGE)
         lines = csv.reader(to_native(line) for line in body.splitlines(True))
-        header = []  # type: List[str]
-        types = {}  # type: Dict[str, str]
+        header = []  # type: list[str]
+        types = {}  # type: dict[str, str]
         try:
             # The first three cells are the annotation, the result's name and the table's number.
             for cells in lines:
@@ -274,13 +274,13 @@ class TaskServer(Api2):
             raise FleetError("The server's response is not a table")
 
     def _post(self, path, document):
-        # type: (str, Dict[str, Any]) -> Dict[str, Any]
+        # type: (str, dict[str, t.Any]) -> dict[str, t.Any]
         """Post a JSON object, and return the one in a successful response."""
         status, body = self._send("POST", path, document)
         return _document(status, body)
 
     def _send(self, method, path, document=None, prefer=""):
-        # type: (str, str, Optional[Dict[str, Any]], str) -> Tuple[int, bytes]
+        # type: (str, str, t.Optional[dict[str, t.Any]], str) -> tuple[int, bytes]
         """Send a request, and return the response's status and body, whatever the status."""
         if not self.is_clone:
             live.admit_path(method, path)
@@ -306,7 +306,7 @@ def _status_error(status, body):
 
 
 def _document(status, body):
-    # type: (int, bytes) -> Dict[str, Any]
+    # type: (int, bytes) -> dict[str, t.Any]
     """Return the JSON object of a successful response. Raises FleetError for any other."""
     if status >= 300:
         raise _status_error(status, body)

@@ -11,8 +11,8 @@ __metaclass__ = type
 import re
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import List, Sequence, Set, Union  # noqa: F401
 from ..api.durations import SECONDS
 
 DURATION_PART = re.compile(r"(\d+)(mo|ms|[a-z])")
@@ -55,7 +55,7 @@ def duration(text):
 
 
 def parse(every, cron):
-    # type: (str, str) -> Union[Interval, Cron]
+    # type: (str, str) -> t.Union[Interval, Cron]
     """Return the timetable for a task's options every and cron, of which one is set. Raises FleetError."""
     cron = cron.strip().lower()
     if cron.startswith("@every "):
@@ -76,7 +76,7 @@ class Interval(object):
         self.period = period
 
     def between(self, first, last):
-        # type: (int, int) -> List[int]
+        # type: (int, int) -> list[int]
         """Return the scheduled times from first to last, inclusive."""
         aligned = first + (YEAR_ONE - first) % self.period
         return list(range(aligned, last + 1, self.period))
@@ -107,9 +107,9 @@ class Cron(object):
         self._years = _values(years, 1970, 2099)
 
     def between(self, first, last):
-        # type: (int, int) -> List[int]
+        # type: (int, int) -> list[int]
         """Return the scheduled times from first to last, inclusive."""
-        times = []  # type: List[int]
+        times = []  # type: list[int]
         first_minute = first - first % 60
         for minute in range(first_minute, last + 1, 60):
             if self._matches(time.gmtime(minute)):
@@ -130,11 +130,11 @@ class Cron(object):
 
 
 def _values(field, lowest, highest, names=()):
-    # type: (str, int, int, Sequence[str]) -> Set[int]
+    # type: (str, int, int, t.Sequence[str]) -> set[int]
     """Return the values of one cron field. names stand for the values from the lowest on."""
     for number, name in enumerate(names, lowest):
         field = field.replace(name, str(number))
-    values = set()  # type: Set[int]
+    values = set()  # type: set[int]
     for term in field.split(","):
         match = CRON_TERM.match(term)
         if not match:

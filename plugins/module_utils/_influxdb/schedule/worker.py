@@ -16,16 +16,16 @@ import json
 import os
 import select
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, error_in, problem_of
 from ..._host.job import detach
 from ..._host.store import native
-from ..._typing import Any, Callable, Dict  # noqa: F401
 
 READ_SIZE = 1 << 16
 
 
 def run_detached(work, patience):
-    # type: (Callable[[Callable[[], None]], Dict[str, Any]], float) -> Dict[str, Any]
+    # type: (t.Callable[[t.Callable[[], None]], dict[str, t.Any]], float) -> dict[str, t.Any]
     """Return work(checkpoint). Raises FleetError if it fails, or reaches no checkpoint for patience seconds."""
     reader, writer = os.pipe()
 
@@ -40,7 +40,7 @@ def run_detached(work, patience):
         # type: () -> None
         os.close(reader)
         try:
-            outcome = {"result": work(checkpoint)}  # type: Dict[str, Any]
+            outcome = {"result": work(checkpoint)}  # type: dict[str, t.Any]
         except FleetError as error:
             outcome = error.fields("error")
         except Exception as error:

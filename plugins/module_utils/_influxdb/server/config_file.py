@@ -22,7 +22,6 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError
 from ..._host.paths import path_text
 from ..._limits import CONFIGURATION
-from ..._typing import Dict, List  # noqa: F401
 
 Table = collections.namedtuple("Table", ["section", "values"])
 """A section of a configuration with its values by key. The section of the top level is ""."""
@@ -53,7 +52,7 @@ def unreadable(path, line, expected):
 
 
 def tables(text, path=""):
-    # type: (str, str) -> List[Table]
+    # type: (str, str) -> list[Table]
     """Return the tables of a configuration in their order, beginning with the top level.
 
     A line that is not TOML raises FleetError if the text is that of the file path. Otherwise it is skipped.
@@ -133,9 +132,9 @@ class _Reader(object):
             self._expect("\n")
 
     def _name(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the parts of a dotted name."""
-        parts = []  # type: List[str]
+        parts = []  # type: list[str]
         while self.token not in _PUNCTUATION:
             word = self._take().lower()
             parts += [word[1:-1]] if word[0] in "\"'" else filter(None, word.split("."))
@@ -144,7 +143,7 @@ class _Reader(object):
         return parts
 
     def _read_assignment(self, outer):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """outer: the name of the inline table that has it."""
         name = outer + self._name()
         self._expect("=")
@@ -156,7 +155,7 @@ class _Reader(object):
             self._skip(",")
 
     def _values_of(self, inner):
-        # type: (List[str]) -> Dict[str, str]
+        # type: (list[str]) -> dict[str, str]
         """Return the values of the current table, or of one below it that a dotted key or an inline table names."""
         if not inner:
             return self._table.values

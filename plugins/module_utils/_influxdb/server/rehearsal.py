@@ -24,6 +24,7 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import execution, files, links, scratch
 from ..._host.account import has_access
@@ -35,7 +36,6 @@ from ..._host.procfs import read_text
 from ..._http.ready import STARTING, Probe
 from ..._runtime.current import runtime
 from ..._runtime.host import Limits
-from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 from . import settings
 
 SERVER_ARGUMENTS = {
@@ -45,7 +45,7 @@ SERVER_ARGUMENTS = {
     "service": {"type": "str", "default": "influxdb"},
     "user": {"type": "str", "default": "influxdb"},
     "environment_files": {"type": "list", "elements": "path", "default": []},
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 IS_UP = re.compile("Listening for signals")
 """Logged at level info by 0.9 and later once all services are open."""
 
@@ -65,13 +65,13 @@ ORPHAN_MARGIN = 10
 
 
 def service_environment(params):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     """Return the variables of the service's next start."""
     return runtime().next_variables(params["service"], params["environment_files"])
 
 
 def input_sections(most):
-    # type: (int) -> List[str]
+    # type: (int) -> list[str]
     """Return the names that environment variables use for the input sections, up to a number of each kind."""
     sections = list(LISTENERS)
     for kind in LISTENERS:
@@ -80,7 +80,7 @@ def input_sections(most):
 
 
 def isolating_environment(directory):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     """Return environment variables that isolate a test server from production's data, ports and peers.
 
     Port 0 selects a free port. influxd ignores variables for unknown or absent settings.
@@ -105,7 +105,7 @@ def isolating_environment(directory):
 
 
 def rehearse(params, unit):
-    # type: (Dict[str, Any], Dict[str, str]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, str]) -> dict[str, t.Any]
     """Return the result of influxdb_rehearsal. unit: the service's variables."""
     with unpacked(params["package"], params["program"]) as program:
         with Sandbox(program, params["user"], params["service"]) as sandbox:
@@ -113,7 +113,7 @@ def rehearse(params, unit):
 
 
 def _test_start(sandbox, params, service_variables):
-    # type: (Sandbox, Dict[str, Any], Dict[str, str]) -> Dict[str, Any]
+    # type: (Sandbox, dict[str, t.Any], dict[str, str]) -> dict[str, t.Any]
     """Run the checks up to the first problem, and return the module's result."""
     config = params["config"]
     if params["staged_config"]:
@@ -145,7 +145,7 @@ def _first_deprecation(log):
 
 
 def _unusable_address(sandbox, config, environ):
-    # type: (Sandbox, str, Dict[str, str]) -> str
+    # type: (Sandbox, str, dict[str, str]) -> str
     """Return why the server could not open the ports and the socket that the test start replaces, or "".
 
     A running server keeps them although their address or directory is gone.
@@ -173,7 +173,7 @@ def _unusable_socket(sandbox, path):
     while not has_access(sandbox, "d", directory) and directory != os.sep:
         directory = os.path.dirname(directory)
 
-    account = sandbox  # type: Any
+    account = sandbox  # type: t.Any
     if runtime().layout.mount_of(directory, "target"):  # the sandbox has a container's mounts read-only
         account = runtime().account(sandbox.command, {})
     if has_access(account, "w", directory):
@@ -183,7 +183,7 @@ def _unusable_socket(sandbox, path):
 
 @contextlib.contextmanager
 def unpacked(package, program):
-    # type: (Optional[str], str) -> Iterator[str]
+    # type: (t.Optional[str], str) -> t.Iterator[str]
     """Yield the path of a package's binary, or without a package the installed one."""
     if not package:
         yield program
@@ -217,13 +217,13 @@ class Sandbox(object):
     listens = HTTP_ADDRESS
 
     def __init__(self, program, user, service=None, directory=None, launcher=None):
-        # type: (str, str, Optional[str], Optional[str], Any) -> None
+        # type: (str, str, t.Optional[str], t.Optional[str], t.Any) -> None
         self._launcher = launcher or runtime().launcher(program, user, service)
         self.command = self._launcher.command
         self.successor = self._launcher.successor
         self._owner = self._launcher.account
         self.directory = directory or execution.shared_temporary_directory("dbfleet-rehearsal-")
-        self.process = None  # type: Any
+        self.process = None  # type: t.Any
         self.address = ""
         self.log = os.path.join(self.directory, "log")
         os.chown(self.directory, self._owner.uid, self._owner.gid)
@@ -233,7 +233,7 @@ class Sandbox(object):
         return self
 
     def __exit__(self, *_exception):
-        # type: (*Any) -> None
+        # type: (*t.Any) -> None
         if self.process and self.process.poll() is None:
             self.process.terminate()
             self.process.wait()
@@ -257,7 +257,7 @@ class Sandbox(object):
         return self.copy(staged)
 
     def variables(self, of_service):
-        # type: (Dict[str, str]) -> Dict[str, str]
+        # type: (dict[str, str]) -> dict[str, str]
         """Return the variables for 1.x: those of the service, unless a staged image has its own."""
         # Those of a running container may come from its image, and so end with it.
         if self.successor:
@@ -273,12 +273,12 @@ class Sandbox(object):
         return ""
 
     def run(self, argv, environ=None):
-        # type: (List[str], Optional[Dict[str, str]]) -> Any
+        # type: (list[str], t.Optional[dict[str, str]]) -> t.Any
         """Run a command as the user, and return its result."""
         return self._launcher.run(self.directory, argv, environ)
 
     def start(self, config, variables, limit):
-        # type: (str, Dict[str, str], int) -> str
+        # type: (str, dict[str, str], int) -> str
         """Start 1.x on empty directories, and return its startup error or ""."""
         environ = dict(variables, PATH=PATH, HOME=self.directory, **isolating_environment(self.directory))
         self.launch(["-config", config], environ, Limits(seconds=limit + ORPHAN_MARGIN, memory=0))
@@ -291,7 +291,7 @@ class Sandbox(object):
         return ""
 
     def launch(self, arguments, environ, limits):
-        # type: (List[str], Dict[str, str], Limits) -> None
+        # type: (list[str], dict[str, str], Limits) -> None
         """Start the binary with its output in the log, without waiting for it."""
         with links.create(self.log) as output:
             self.process = self._launcher.start(self.directory, [self.command] + arguments, environ, output, limits)
@@ -330,7 +330,7 @@ class Sandbox(object):
         return False
 
     def _ping_shows_start(self, scheme, certificate, timeout):
-        # type: (str, Optional[str], int) -> bool
+        # type: (str, t.Optional[str], int) -> bool
         """Ask 2.x, which may listen before its shards are open (http/check_handler.go). Raises Exited."""
         ping = Probe("{0}://{1}/ping".format(scheme, self.address), certificate=certificate).request(timeout)
         if ping.error:  # unless the server has exited, the next request reports it
@@ -356,7 +356,7 @@ class Sandbox(object):
 
 
 def _cause_of_exit(lines, code):
-    # type: (List[str], int) -> str
+    # type: (list[str], int) -> str
     """Return the line of a log that has the error, or else its last line, or else the exit code."""
     error = error_line(lines)
     if error:

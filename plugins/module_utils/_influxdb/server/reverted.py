@@ -18,10 +18,10 @@ import glob
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.paths import list_dir
 from ..._host.procfs import read_text
 from ..._host.store import read_json
-from ..._typing import Any, Dict, List, Tuple  # noqa: F401
 from .config_file import tables
 from .settings import DIRECTORIES
 
@@ -29,12 +29,12 @@ VARIABLE = re.compile(r"""^[^#\n]*?\b(INFLUXDB_\w+)=["']?([^\s"']*)""", re.MULTI
 
 
 def reverted_settings(state_dir):
-    # type: (str) -> List[Dict[str, str]]
+    # type: (str) -> list[dict[str, str]]
     """Return the section and key of each lost setting, and the copy that has its value.
 
     The section of an environment variable is "environment".
     """
-    reverted = []  # type: List[Dict[str, str]]
+    reverted = []  # type: list[dict[str, str]]
     for swap_dir in sorted(glob.glob(os.path.join(state_dir, "backup", "influxdb*", "swap*"))):
         before = read_json(os.path.join(swap_dir, "before.json"))
         if before.get("tracks_edits"):  # the rollback of such a swap keeps the edits
@@ -46,7 +46,7 @@ def reverted_settings(state_dir):
 
 
 def _reverted_in_file(swap_dir, entry, before):
-    # type: (str, Dict[str, Any], Dict[str, Any]) -> List[Dict[str, str]]
+    # type: (str, dict[str, t.Any], dict[str, t.Any]) -> list[dict[str, str]]
     """Return the lost settings of the file that an entry of before.json describes."""
     reverted = []
     for name in list_dir(os.path.join(swap_dir, "replaced")):
@@ -64,7 +64,7 @@ def _reverted_in_file(swap_dir, entry, before):
 
 
 def _lost_settings(saved, edited, current):
-    # type: (Dict[Any, str], Dict[Any, str], Dict[Any, str]) -> List[Tuple[str, str]]
+    # type: (dict[t.Any, str], dict[t.Any, str], dict[t.Any, str]) -> list[tuple[str, str]]
     """Return the section and key of the edits that the current file lacks."""
     lost = []
     for setting, value in sorted(edited.items()):
@@ -77,7 +77,7 @@ def _lost_settings(saved, edited, current):
 
 
 def _values(path, is_toml):
-    # type: (str, bool) -> Dict[Tuple[str, str], str]
+    # type: (str, bool) -> dict[tuple[str, str], str]
     """Return the values of a configuration file, or of a file that sets variables, by section and key."""
     text = read_text(path)
     if not is_toml:

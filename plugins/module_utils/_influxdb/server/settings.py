@@ -20,9 +20,9 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._service import listeners, rule
-from ..._typing import Any, Dict, Iterable, List  # noqa: F401
 from .config_file import read_text, tables
 from .units import nanoseconds, size_in_bytes
 
@@ -56,7 +56,7 @@ class Configured(object):
     """What the operator has set in a file and in variables, where no binary can print it. Raises FleetError."""
 
     def __init__(self, path, variables):
-        # type: (str, Dict[str, str]) -> None
+        # type: (str, dict[str, str]) -> None
         self._sections = dict(tables(read_text(path), path))
         self._variables = variables
 
@@ -66,7 +66,7 @@ class Configured(object):
 
 
 def same(left, right):
-    # type: (Any, Any) -> bool
+    # type: (t.Any, t.Any) -> bool
     """Return whether two values are equivalent: "1m" is "1m0s", "25m" is 26214400, "30s" is 30000000000."""
     if isinstance(left, bool) or isinstance(right, bool):
         return str(left).lower() == str(right).lower()
@@ -84,7 +84,7 @@ def same(left, right):
 
 
 def read(program, config, environ, account):
-    # type: (str, str, Dict[str, str], Any) -> Dict[str, Dict[str, str]]
+    # type: (str, str, dict[str, str], t.Any) -> dict[str, dict[str, str]]
     """Return the settings that a binary takes from a file and an environment, and its defaults."""
     configured = account.run([program, "config", "-config", config], environ)
     default = account.run([program, "config", "-config", "/dev/null"], DIRECTORIES)
@@ -97,7 +97,7 @@ def read(program, config, environ, account):
 
 
 def parse(configured, default):
-    # type: (str, str) -> Dict[str, Dict[str, str]]
+    # type: (str, str) -> dict[str, dict[str, str]]
     """Return "settings" and "defaults" by name, given the output of influxd config for each.
 
     Both have only the configured sections, without the disabled inputs.
@@ -132,7 +132,7 @@ def _input_prefix(section, number):
 
 
 def apply_diagnostics(settings, rows):
-    # type: (Dict[str, str], Iterable[Dict[str, Any]]) -> None
+    # type: (dict[str, str], t.Iterable[dict[str, t.Any]]) -> None
     """Correct the settings of a file, except those of inputs, with the rows of SHOW DIAGNOSTICS.
 
     The file may have changed since the running server's start. The server reports only some settings.
@@ -144,7 +144,7 @@ def apply_diagnostics(settings, rows):
 
 
 def reported(rows):
-    # type: (Iterable[Dict[str, Any]]) -> Dict[str, str]
+    # type: (t.Iterable[dict[str, t.Any]]) -> dict[str, str]
     """Return the settings in the rows of SHOW DIAGNOSTICS."""
     input_counts = dict.fromkeys(INPUTS, 0)
     settings = {}
@@ -166,7 +166,7 @@ def reported(rows):
 
 
 def text_of(value):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return a JSON value as influxd prints it."""
     if isinstance(value, bool):
         return str(value).lower()
@@ -174,7 +174,7 @@ def text_of(value):
 
 
 def ports(settings):
-    # type: (Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str]) -> dict[str, str]
     """Return the address of each listener that the settings ask for, by a name such as "TCP port 8086".
 
     "::" stands for all addresses.
@@ -194,7 +194,7 @@ def ports(settings):
 
 
 def _protocol(settings, prefix):
-    # type: (Dict[str, str], str) -> str
+    # type: (dict[str, str], str) -> str
     """Return the protocol on which a section listens. prefix: how the names of its settings begin."""
     if prefix.startswith(("[[udp]]", "[[collectd]]")):
         return "UDP"
@@ -204,7 +204,7 @@ def _protocol(settings, prefix):
 
 
 def access(settings):
-    # type: (Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str]) -> dict[str, str]
     """Return whether each kind of request is allowed without credentials.
 
     A version that lacks a setting behaves like its default.

@@ -15,7 +15,7 @@ __metaclass__ = type
 
 import re
 
-from ..._typing import Optional  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api.durations import NANOSECONDS
 
 _DURATION_PART = re.compile(u"(\\d+(?:\\.\\d+)?)(ns|us|\u00b5s|ms|s|m|h)")
@@ -24,7 +24,7 @@ _EXPONENTS = {"k": 1, "m": 2, "g": 3, "t": 4, "p": 5, "e": 6}
 
 
 def nanoseconds(text):
-    # type: (str) -> Optional[float]
+    # type: (str) -> t.Optional[float]
     """Return the nanoseconds of a duration such as 1m30s or of a plain number, or None."""
     if re.match(r"[0-9]+$", text):
         return int(text)
@@ -36,7 +36,7 @@ def nanoseconds(text):
 
 
 def size_in_bytes(text):
-    # type: (str) -> Optional[int]
+    # type: (str) -> t.Optional[int]
     """Return the bytes of a size such as 25m or 1.5 GiB, or of a plain number, or None."""
     match = _SIZE.match(text.strip().lower().replace(",", ""))
     if not match:

@@ -24,11 +24,11 @@ import os
 import stat
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.files import remove_entry
 from ..._host.paths import free_space, list_dir, path_text, unless_removed
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 from ..formats import tombstones, tsm_file, wal
 
 IMMUTABLE = (tsm_file.SUFFIX, ".tsi")
@@ -70,14 +70,14 @@ class Mirror(object):
     """
 
     def __init__(self, source, target, reuse=None, omit=lambda _path: False):
-        # type: (str, str, Optional[str], Callable[[str], bool]) -> None
+        # type: (str, str, t.Optional[str], t.Callable[[str], bool]) -> None
         self.source = source
         self.target = target
         self.copied_immutable = False
         self._reuse = reuse
         self._omit = omit
         # For each directory of the target, the FileState or DIRECTORY of each entry by name
-        self._mirrored = {}  # type: Dict[str, Dict[str, Any]]
+        self._mirrored = {}  # type: dict[str, dict[str, t.Any]]
         self._is_live = False
         self._keeps_lost = False
 
@@ -96,7 +96,7 @@ class Mirror(object):
             _copy(self.source, self.target, os.stat(self.source))
 
     def shard_files(self):
-        # type: () -> Iterator[ShardFile]
+        # type: () -> t.Iterator[ShardFile]
         """Yield the mirrored files that are directly in a shard's directory."""
         for directory, entries in self._mirrored.items():
             # The partitions of a series file are as deep as shards.
@@ -124,7 +124,7 @@ class Mirror(object):
                 return
 
     def _source_names(self, directory):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the entries of a source directory that belong in the target, in the order of their transfer."""
         names = []
         for name in list_dir(self.source + directory):
@@ -137,7 +137,7 @@ class Mirror(object):
         return names
 
     def _remove_gone(self, directory, source_names):
-        # type: (str, List[str]) -> None
+        # type: (str, list[str]) -> None
         """Remove the entries of a target directory that the source no longer has, except lost ones that are kept."""
         entries = self._mirrored[directory]
         gone = list(set(entries).difference(source_names))
@@ -180,7 +180,7 @@ class Mirror(object):
                 raise
 
     def _transfer(self, path, info, previous):
-        # type: (str, os.stat_result, Any) -> None
+        # type: (str, os.stat_result, t.Any) -> None
         """Link, copy or extend a file. previous: the record of its path so far, if there is one."""
         source = self.source + path
         target = self.target + path
@@ -215,7 +215,7 @@ def _is_ignored(directory, name):
 
 
 def _is_lost(directory, name, entries, source_names):
-    # type: (str, str, Dict[str, Any], List[str]) -> bool
+    # type: (str, str, dict[str, t.Any], list[str]) -> bool
     """Return whether an entry that is gone from the source held data that the server had no reason to remove.
 
     entries: the records of what the directory had. source_names: what it has now.
@@ -230,7 +230,7 @@ def _is_lost(directory, name, entries, source_names):
 
 
 def _may_have_been_compacted(name, entries, source_names):
-    # type: (str, Dict[str, Any], List[str]) -> bool
+    # type: (str, dict[str, t.Any], list[str]) -> bool
     """Return whether a compaction explains why a TSM file is gone."""
     # A compaction leaves no new file if tombstones covered everything.
     if os.path.splitext(name)[0] + tombstones.SUFFIX in entries:
@@ -241,7 +241,7 @@ def _may_have_been_compacted(name, entries, source_names):
 
 
 def _is_unchanged(previous, info):
-    # type: (Any, os.stat_result) -> bool
+    # type: (t.Any, os.stat_result) -> bool
     """Return whether a file is certainly as it was at its last transfer."""
     if not isinstance(previous, FileState) or not previous.is_settled:
         return False
@@ -249,7 +249,7 @@ def _is_unchanged(previous, info):
 
 
 def _has_grown(previous, info):
-    # type: (Any, os.stat_result) -> bool
+    # type: (t.Any, os.stat_result) -> bool
     """Return whether a file is the one that was last transferred, but longer."""
     return isinstance(previous, FileState) and previous.inode == info.st_ino and previous.size < info.st_size
 
@@ -317,7 +317,7 @@ def _copy(source, target, info, offset=0):
 
 
 def copy_sparsely(reader, writer, length):
-    # type: (Any, Any, int) -> None
+    # type: (t.Any, t.Any, int) -> None
     """Copy at most a number of bytes, and end the target there. Zeros become holes, because series files are sparse."""
     remaining = length
     while remaining > 0:

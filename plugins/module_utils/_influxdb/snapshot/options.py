@@ -8,8 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Dict  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 FILES = ("bolt", "sqlite")
 """The parts of InfluxDB 2 that are single files."""
-FILE_OPTIONS = {part + "_path": {"type": "path"} for part in FILES}  # type: Dict[str, Dict[str, Any]]
+FILE_OPTIONS = {part + "_path": {"type": "path"} for part in FILES}  # type: dict[str, dict[str, t.Any]]

@@ -13,14 +13,13 @@ import os
 from ..._errors import FleetError
 from ..._host.paths import path_text
 from ..._swap.places import LOST_AND_FOUND, Place, with_further
-from ..._typing import Dict, List, Set  # noqa: F401
 from . import placement
 from .mirror import SHARD_DEPTH
 from .options import FILES
 
 
 def places(dirs):
-    # type: (Dict[str, str]) -> Dict[str, Place]
+    # type: (dict[str, str]) -> dict[str, Place]
     """Return the place of each part."""
     found = {}
     for part, path in dirs.items():
@@ -33,25 +32,25 @@ def places(dirs):
 
 
 def disks(dirs):
-    # type: (Dict[str, str]) -> List[str]
+    # type: (dict[str, str]) -> list[str]
     """Return the mount points that hold the parts."""
-    points = set()  # type: Set[str]
+    points = set()  # type: set[str]
     for place in places(dirs).values():
         points.update(place.disks())
     return sorted(points)
 
 
 def aside(dirs, suffix):
-    # type: (Dict[str, str], str) -> List[str]
+    # type: (dict[str, str], str) -> list[str]
     """Return the directories to which the parts were moved, as text."""
-    paths = []  # type: List[str]
+    paths = []  # type: list[str]
     for path in dirs.values():
         paths += with_further(path + suffix)
     return sorted(path_text(path) for path in paths)
 
 
 def bytes_to_copy(place):
-    # type: (Place) -> Dict[str, int]
+    # type: (Place) -> dict[str, int]
     """Return the bytes that moving a place aside must copy, by the directory that has them now."""
     if place.is_file:
         return {}

@@ -18,10 +18,10 @@ __metaclass__ = type
 import collections
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.mounts import Mounts
 from ..._host.paths import free_space, path_text, unless_removed
 from ..._runtime.current import runtime
-from ..._typing import Any, Dict, Iterator, Optional  # noqa: F401
 from ..v2.queues import with_queues
 from .mirror import IMMUTABLE, RESERVE, STAT_BLOCK_BYTES
 
@@ -32,7 +32,7 @@ Usage = collections.namedtuple("Usage", ["directory", "immutable_bytes", "mutabl
 
 
 def external_parent(data_dir, backup_dir):
-    # type: (str, str) -> Optional[str]
+    # type: (str, str) -> t.Optional[str]
     """Return a directory beside the data directory, if links are possible there but not in the backup directory."""
     mounts = Mounts()
     if mounts.can_link(data_dir, backup_dir):
@@ -49,7 +49,7 @@ def external_parent(data_dir, backup_dir):
 
 
 def usage(top):
-    # type: (str) -> Iterator[Usage]
+    # type: (str) -> t.Iterator[Usage]
     """Yield the usage of each directory of a tree. A single file counts as a mutable one of its directory."""
     if os.path.isfile(top):
         yield Usage(os.path.dirname(top), 0, os.path.getsize(top))
@@ -74,13 +74,13 @@ def mutable_bytes_in(top):
 
 
 def bytes_on_device(needs, device):
-    # type: (Dict[str, int], int) -> int
+    # type: (dict[str, int], int) -> int
     """Return how many of the bytes that some paths need go to one device."""
     return sum(size for path, size in needs.items() if free_space(path)["device"] == device)
 
 
 def plan(dirs, backup_dir):
-    # type: (Dict[str, str], str) -> Dict[str, Any]
+    # type: (dict[str, str], str) -> dict[str, t.Any]
     """Describe the snapshot that would be taken now.
 
     copied_bytes are needed at once. linked_bytes take no space until the server compacts or drops their files.

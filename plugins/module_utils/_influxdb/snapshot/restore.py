@@ -21,6 +21,7 @@ __metaclass__ = type
 import collections
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.files import sync_tree
 from ..._host.mounts import Mounts
@@ -28,7 +29,6 @@ from ..._host.paths import free_space, os_path, path_text
 from ..._host.store import read_json, write_json
 from ..._swap.data import DataChange
 from ..._swap.places import free_suffix, require_mounted
-from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..formats import integrity, tsm_file
 from ..formats.errors import Damaged
 from ..v2 import queues
@@ -49,11 +49,11 @@ class Restore(DataChange):
     step = "restore"
 
     def __init__(self, dirs, backup_dir, is_requested):
-        # type: (Dict[str, str], str, bool) -> None
+        # type: (dict[str, str], str, bool) -> None
         self._server_dirs = dirs
         self._backup_dir = backup_dir
         self.is_requested = is_requested
-        self.source = snapshot.before_upgrade(backup_dir)  # type: Any
+        self.source = snapshot.before_upgrade(backup_dir)  # type: t.Any
         replaced = dirs
         # The snapshots of 0.2.0 lack the replication queues, so the current ones stay.
         if self.source and queues.PART in self.source.manifest["dirs"]:
@@ -61,14 +61,14 @@ class Restore(DataChange):
         self.dirs = {part: os.path.realpath(path) for part, path in replaced.items()}
 
     def _progress(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the content of the progress file. It is empty until a restore begins."""
         if not self.source:
             return {}
         return read_json(os.path.join(self.source.path, PROGRESS_FILE))
 
     def _save_progress(self, suffix, stage):
-        # type: (str, str) -> Dict[str, Any]
+        # type: (str, str) -> dict[str, t.Any]
         """Write the progress file to disk, and return its content."""
         progress = {"suffix": suffix, "done": stage, "latest": self._latest_snapshot_number()}
         progress["mounts"] = parts.disks(self.dirs)
@@ -149,7 +149,7 @@ class Restore(DataChange):
         # type: () -> None
         """Raise FleetError if a disk would have less than the reserve left at some point of the restore."""
         mounts = Mounts()
-        needed_by_device = collections.defaultdict(lambda: RESERVE)  # type: Dict[int, int]
+        needed_by_device = collections.defaultdict(lambda: RESERVE)  # type: dict[int, int]
 
         def claim(path, size):
             # type: (str, int) -> None
@@ -181,14 +181,14 @@ class Restore(DataChange):
                 claim(target, size)
 
     def perform(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         """Finish an interrupted restore before an upgrade. Return whether there was one."""
         if not self.is_unfinished():
             return False
         return self.undo(note)
 
     def undo(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         if not self.needs_undo():
             return False
         progress = self._progress()
@@ -214,7 +214,7 @@ class Restore(DataChange):
             places[part].set_aside(suffix)
 
     def _fill_from_snapshot(self, suffix, note):
-        # type: (str, Callable[[str], None]) -> None
+        # type: (str, t.Callable[[str], None]) -> None
         for part, place in parts.places(self.dirs).items():
             saved = self.source.dirs[part]
             # A part still has content if that was copied aside, or if an earlier attempt was killed here.
@@ -227,7 +227,7 @@ class Restore(DataChange):
 
 
 def _are_nested(paths):
-    # type: (List[str]) -> bool
+    # type: (list[str]) -> bool
     """Return whether two of some paths are the same, or one is inside another."""
     if len(set(paths)) < len(paths):
         return True
@@ -236,7 +236,7 @@ def _are_nested(paths):
 
 
 def _check_file(path, entry, is_whole_digest):
-    # type: (str, Dict[str, Any], bool) -> None
+    # type: (str, dict[str, t.Any], bool) -> None
     """Raise FleetError unless a file has the size of its manifest entry. A TSM file must also be intact."""
     integrity.check_size(path, entry)
     if not path.endswith(tsm_file.SUFFIX):

@@ -22,12 +22,12 @@ import os
 import tempfile
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.files import remove_entry
 from ..._host.paths import list_dir, os_path, path_text, unless_removed
 from ..._host.store import make_dir, read_json, write_json
-from ..._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..api.timestamps import BILLION, format_time
 from ..formats import integrity, tombstones, tsm_file, wal
 from ..v2 import queues
@@ -58,7 +58,7 @@ RESTORE = "restore"
 
 
 def directories(params):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     """Return the paths by part from a module's options. The server is 2.x if bolt_path is set."""
     if params.get("bolt_path"):
         parts = ["wal", "data", "bolt", "sqlite"]
@@ -74,7 +74,7 @@ def option(part):
 
 
 def parts_of(dirs):
-    # type: (Dict[str, str]) -> List[str]
+    # type: (dict[str, str]) -> list[str]
     """Return a server's parts in the order in which they must be mirrored."""
     return [part for part in PARTS if part in dirs]
 
@@ -103,14 +103,14 @@ class Snapshot(object):
         return os.path.exists(self.manifest_path) or bool(list_dir(self.activity))
 
     def is_for(self, dirs):
-        # type: (Dict[str, str]) -> bool
+        # type: (dict[str, str]) -> bool
         """Return whether the snapshot has the layout of a server: that of 1.x, or that of 2.x."""
         is_snapshot_of_v2 = "bolt" in self.manifest["dirs"]
         is_server_v2 = "bolt" in dirs
         return is_snapshot_of_v2 == is_server_v2
 
     def convert(self, dirs, names):
-        # type: (Dict[str, str], Dict[str, str]) -> None
+        # type: (dict[str, str], dict[str, str]) -> None
         """Take the layout of the other major version. The manifest is changed, but not saved.
 
         dirs: that version's parts. names: its name for each DATABASE/POLICY. Other policies leave the manifest.
@@ -136,37 +136,37 @@ class Snapshot(object):
         return format_time(int(self.manifest["taken"]) * BILLION)
 
     def files(self, shard):
-        # type: (str) -> Dict[str, Dict[str, Any]]
+        # type: (str) -> dict[str, dict[str, t.Any]]
         """Return the manifest entries of a shard's TSM, tombstone and WAL files by name."""
         return self.manifest["shards"].get(path_text(shard), {})
 
 
 def _as_text(dirs):
-    # type: (Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str]) -> dict[str, str]
     return {part: path_text(path) for part, path in dirs.items()}
 
 
 def file_path(dirs, shard, name):
-    # type: (Dict[str, str], str, str) -> str
+    # type: (dict[str, str], str, str) -> str
     """Return the path of a shard's TSM, tombstone or WAL file among the parts of a server or a snapshot."""
     part = "wal" if name.endswith(wal.SUFFIX) else "data"
     return os.path.join(dirs[part], shard, name)
 
 
 def is_same_file(info, entry):
-    # type: (os.stat_result, Dict[str, Any]) -> bool
+    # type: (os.stat_result, dict[str, t.Any]) -> bool
     """Return whether a file has the size and modification time of a manifest entry, which may be empty."""
     return info.st_size == entry.get("size") and abs(info.st_mtime - entry["mtime"]) < MTIME_TOLERANCE
 
 
 def finished(backup_dir):
-    # type: (str) -> List[Snapshot]
+    # type: (str) -> list[Snapshot]
     """Return the snapshots of a change that have a manifest, oldest first."""
     return [taken for taken in _all_snapshots(backup_dir) if taken.manifest]
 
 
 def _all_snapshots(backup_dir):
-    # type: (str) -> List[Snapshot]
+    # type: (str) -> list[Snapshot]
     names = list_dir(os.path.join(backup_dir, "snapshots"))
     numbers = sorted(int(name) for name in names if name.isdigit())
     return [Snapshot(backup_dir, number) for number in numbers]
@@ -184,14 +184,14 @@ def _first_unverified(backup_dir):
 
 
 def unverified(backup_dir):
-    # type: (str) -> List[Snapshot]
+    # type: (str) -> list[Snapshot]
     """Return the snapshots whose content the server must hold."""
     first = _first_unverified(backup_dir)
     return [taken for taken in finished(backup_dir) if taken.number >= first]
 
 
 def unusable(backup_dir):
-    # type: (str) -> List[Snapshot]
+    # type: (str) -> list[Snapshot]
     """Return the snapshots that belong in unverified(), but were removed or have lost their manifest."""
     numbers = range(_first_unverified(backup_dir), _next_number(backup_dir))
     candidates = [Snapshot(backup_dir, number) for number in numbers]
@@ -209,7 +209,7 @@ def _next_number(backup_dir):
 
 
 def before_upgrade(backup_dir):
-    # type: (str) -> Optional[Snapshot]
+    # type: (str) -> t.Optional[Snapshot]
     """Return the snapshot of the last stop of the old version, or None."""
     # If an upgrade has taken several snapshots in a row, the new version has started after the first of them.
     last_stop = None
@@ -248,22 +248,22 @@ class Builder(object):
     """
 
     def __init__(self, dirs, backup_dir, omit=lambda _path: False):
-        # type: (Dict[str, str], str, Callable[[str], bool]) -> None
+        # type: (dict[str, str], str, t.Callable[[str], bool]) -> None
         earlier = finished(backup_dir)
         previous = earlier[-1] if earlier else None
         self.dirs = dirs
         self.snapshot = Snapshot(backup_dir, _next_number(backup_dir))
         self._sources = queues.with_queues(dirs)
-        self._shards_with_removed_files = []  # type: List[str]
+        self._shards_with_removed_files = []  # type: list[str]
         self._baseline = read_json(os.path.join(backup_dir, CHECKED))
         self._has_whole_digests = self._baseline.get("level", "points") == "points"
 
         # The manifest entries, by shard and name, that spare reading an unchanged file again
-        self._known_files = self._baseline.get("files", {})  # type: Dict[str, Dict[str, Any]]
+        self._known_files = self._baseline.get("files", {})  # type: dict[str, dict[str, t.Any]]
         if previous:
             self._known_files = previous.manifest["shards"]
 
-        self._mirrors = {}  # type: Dict[str, Mirror]
+        self._mirrors = {}  # type: dict[str, Mirror]
         for part, source in self._sources.items():
             reuse = previous.dirs[part] if previous else None
             self._mirrors[part] = Mirror(source, self.snapshot.dirs[part], reuse, omit)
@@ -309,7 +309,7 @@ class Builder(object):
                     self._known_files.setdefault(shard, {})[name] = checked_entry
 
     def finish(self, purpose, live=False, converted=None):
-        # type: (str, bool, Optional[Tuple[Dict[str, str], Dict[str, str]]]) -> Snapshot
+        # type: (str, bool, t.Optional[tuple[dict[str, str], dict[str, str]]]) -> Snapshot
         """Complete the snapshot. Unless live, the server is stopped, and every millisecond here is downtime.
 
         converted: the arguments of Snapshot.convert, if the other major version is about to serve the data.
@@ -334,9 +334,9 @@ class Builder(object):
         return self.snapshot
 
     def _manifest_shards(self):
-        # type: () -> Dict[str, Dict[str, Any]]
+        # type: () -> dict[str, dict[str, t.Any]]
         """Return the manifest entry of each mirrored file that is not empty, by shard and name."""
-        shards = {}  # type: Dict[str, Dict[str, Any]]
+        shards = {}  # type: dict[str, dict[str, t.Any]]
         for part, suffixes in LISTED_SUFFIXES:
             for path, name, size, mtime in self._mirrors[part].shard_files():
                 if size == 0 or not name.endswith(suffixes):

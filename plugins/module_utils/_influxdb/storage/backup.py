@@ -27,19 +27,19 @@ import struct
 import time
 import zlib
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._host.command import TIMED_OUT
 from ..._host.error_output import failure_text
 from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
 from ..._host.store import native, replace, write_json
-from ..._typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401
 from ..formats.meta_file import content_of, load, only_database, parse_metastore, shards_of
 from ..formats.protobuf import BYTES, encode, fields, last_values
 from ..formats.shard import present
 from . import tar_archive
 
-Shard = Tuple[str, str, int]
+Shard = t.Tuple[str, str, int]
 """Database, policy and shard id."""
 
 KINDS = ("metadata", "portable", "legacy", "none")
@@ -70,7 +70,7 @@ Archive = collections.namedtuple("Archive", ["members", "size"])
 
 
 def backup(params, run_command, clock, check_mode):
-    # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Callable[[list[str]], t.Any], t.Callable[[], float], bool) -> dict[str, t.Any]
     """Return the result of influxdb_backup. clock returns seconds since 1970."""
     started = clock()
     kind = params["kind"]
@@ -104,7 +104,7 @@ def backup(params, run_command, clock, check_mode):
 
 
 def _refuse_other_database(dest, marker, database):
-    # type: (str, Dict[str, Any], Optional[str]) -> None
+    # type: (str, dict[str, t.Any], t.Optional[str]) -> None
     """Fail if the existing backup is of a single database, and another one or all are requested."""
     saved = marker.get("only_database")
     if saved and saved != database:
@@ -113,7 +113,7 @@ def _refuse_other_database(dest, marker, database):
 
 
 def despite_removals(take, list_shards):
-    # type: (Callable[[], Dict[str, Any]], Callable[[], Set[Any]]) -> Dict[str, Any]
+    # type: (t.Callable[[], dict[str, t.Any]], t.Callable[[], set[t.Any]]) -> dict[str, t.Any]
     """Return take(). Repeat it if it fails while a shard expires or is dropped.
 
     The vendor's tools list the shards first, and fail on one that is gone when its turn comes.
@@ -129,12 +129,12 @@ def despite_removals(take, list_shards):
 
 
 def _live_shards(data_dir):
-    # type: (Optional[str]) -> Set[str]
+    # type: (t.Optional[str]) -> set[str]
     return set(present(data_dir)) if data_dir else set()
 
 
 def _take(params, run_command, clock):
-    # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Callable[[list[str]], t.Any], t.Callable[[], float]) -> dict[str, t.Any]
     """Take a backup of the requested kind, and return the result of verify()."""
     dest = params["dest"]
     make_empty(dest)
@@ -149,7 +149,7 @@ def _take(params, run_command, clock):
 
 
 def _result(params, marker, changed, seconds):
-    # type: (Dict[str, Any], Optional[Dict[str, Any]], bool, float) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Optional[dict[str, t.Any]], bool, float) -> dict[str, t.Any]
     """Return the module's result. marker is None if nothing was verified."""
     verified = marker or {"files": {}, "shards": 0, "absent": [], "empty": [], "taken_at": None}
     return {
@@ -185,7 +185,7 @@ def _reduce_metadata(dest, database):
 
 
 def backup_command(params, legacy_database=None):
-    # type: (Dict[str, Any], Optional[str]) -> List[str]
+    # type: (dict[str, t.Any], t.Optional[str]) -> list[str]
     """Return the first command of a backup, or the one for a database of a legacy backup."""
     # Without -database or -portable, influxd backs up only the metastore.
     command = [params["program"], "backup"]
@@ -199,7 +199,7 @@ def backup_command(params, legacy_database=None):
 
 
 def execute(argv, timeout, run_command, expected="a backup", remedy=REMEDY, stall_timeout=3600):
-    # type: (List[str], Optional[int], Callable[..., Any], str, str, int) -> Any
+    # type: (list[str], t.Optional[int], t.Callable[..., t.Any], str, str, int) -> t.Any
     """Run a command and return its result. Raises FleetError if it fails or times out.
 
     timeout limits the total seconds. If it is None, stall_timeout limits the seconds without I/O.
@@ -250,14 +250,14 @@ def make_empty(dest):
 
 
 def write_marker(dest, content):
-    # type: (str, Dict[str, Any]) -> None
+    # type: (str, dict[str, t.Any]) -> None
     """Write the marker last and atomically. It means that the backup is verified and synced."""
     write_json(os.path.join(dest, MARKER), content, durable=True)
     os.remove(os.path.join(dest, UNFINISHED))
 
 
 def read_marker(dest, kind):
-    # type: (str, str) -> Optional[Dict[str, Any]]
+    # type: (str, str) -> t.Optional[dict[str, t.Any]]
     """Return the marker's content, or None. Fail if the verified backup has changed since."""
     path = os.path.join(dest, MARKER)
     if not os.path.exists(path):
@@ -279,7 +279,7 @@ def read_marker(dest, kind):
 
 
 def digest(path):
-    # type: (str) -> Optional[Dict[str, Any]]
+    # type: (str) -> t.Optional[dict[str, t.Any]]
     """Return the size and SHA-256 of a file, or None if it is missing."""
     if not os.path.isfile(path):
         return None
@@ -300,7 +300,7 @@ def broken(path, cause):
 
 
 def verify(params, now):
-    # type: (Dict[str, Any], float) -> Dict[str, Any]
+    # type: (dict[str, t.Any], float) -> dict[str, t.Any]
     """Read the whole backup, and raise FleetError unless it is complete.
 
     Return files (size and digest by name), shards (a count), and the ids of absent and of empty shards.
@@ -319,7 +319,7 @@ def verify(params, now):
     expected = expected_shards(params["shards"], now)
     expected -= _removed_shards(params, contents.metastore, expected)
     check_known(dest, contents.metastore, expected, _remaining_databases(params, contents.metastore))
-    absent_ids = []  # type: List[int]
+    absent_ids = []  # type: list[int]
     if kind != "metadata":
         absent_ids = check_complete(dest, set(contents.file_counts), expected, params["data_dir"])
     empty_ids = [shard_id for (_database, _policy, shard_id), count in contents.file_counts.items() if count == 0]
@@ -332,7 +332,7 @@ def verify(params, now):
 
 
 def expected_shards(shards, now):
-    # type: (List[Dict[str, Any]], float) -> Set[Shard]
+    # type: (list[dict[str, t.Any]], float) -> set[Shard]
     """Return the shards that a backup must have. Those of _internal and expired ones are optional."""
     # Times in this format compare like their texts.
     now_text = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(now))
@@ -350,7 +350,7 @@ def expected_shards(shards, now):
 
 
 def _removed_shards(params, metastore, expected):
-    # type: (Dict[str, Any], Dict[str, Any], Set[Shard]) -> Set[Shard]
+    # type: (dict[str, t.Any], dict[str, t.Any], set[Shard]) -> set[Shard]
     """Return the expected shards that had expired or were dropped when the backup's metastore was read."""
     unlisted = expected - shards_of(metastore)
     # Retention marks a group as deleted before it removes the files. DROP removes the files first, and leaves no mark.
@@ -363,7 +363,7 @@ def _removed_shards(params, metastore, expected):
 
 
 def _remaining_databases(params, metastore):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> list[str]
     """Return the expected databases, except those that neither a new backup nor the data directory has any more."""
     if params["verify_only"]:  # an earlier backup may predate a database that has no points yet
         return list(params["databases"])
@@ -372,7 +372,7 @@ def _remaining_databases(params, metastore):
 
 
 def _is_gone(params, path):
-    # type: (Dict[str, Any], str) -> bool
+    # type: (dict[str, t.Any], str) -> bool
     """Return whether the server's data directory is known, and lacks a path."""
     data_dir = params["data_dir"]
     if not data_dir or not os.path.isdir(data_dir):
@@ -381,7 +381,7 @@ def _is_gone(params, path):
 
 
 def _listed(dest):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     try:
         return os.listdir(dest)
     except OSError as error:
@@ -389,7 +389,7 @@ def _listed(dest):
 
 
 def check_known(dest, metastore, expected, databases):
-    # type: (str, Dict[str, Any], Set[Shard], List[str]) -> None
+    # type: (str, dict[str, t.Any], set[Shard], list[str]) -> None
     """Fail unless the backup's metadata lists these databases and shards.
 
     Stale metadata reuses shard ids after a restore, and mixes up databases (observed).
@@ -406,7 +406,7 @@ def check_known(dest, metastore, expected, databases):
 
 
 def check_complete(dest, archived, expected, data_dir):
-    # type: (str, Set[Shard], Set[Shard], Optional[str]) -> List[int]
+    # type: (str, set[Shard], set[Shard], t.Optional[str]) -> list[int]
     """Fail unless each expected shard has an archive, or is known not to be on disk. Return the ids of the latter."""
     if data_dir and not os.path.isdir(data_dir):
         problem = "There is no directory {0}".format(data_dir)
@@ -424,7 +424,7 @@ def check_complete(dest, archived, expected, data_dir):
 
 
 def read_legacy(dest, names, with_shards):
-    # type: (str, List[str], bool) -> Contents
+    # type: (str, list[str], bool) -> Contents
     """Read the metastore of a legacy backup, and if with_shards its archives. names: its files, sorted."""
     meta_names = [name for name in names if re.match(r"^meta\.\d\d$", name)]
     if not meta_names:
@@ -446,7 +446,7 @@ def read_legacy(dest, names, with_shards):
 
 
 def shard_of(path, prefix, shard_id, members):
-    # type: (str, str, int, List[str]) -> Shard
+    # type: (str, str, int, list[str]) -> Shard
     """Return the shard of a legacy archive. prefix (DATABASE.POLICY) and shard_id are from the archive's name."""
     # Names may contain dots, so only the paths inside tell the database from the policy. Otherwise the last dot does.
     if not members:
@@ -462,13 +462,13 @@ def shard_of(path, prefix, shard_id, members):
 
 
 def read_portable(dest, names):
-    # type: (str, List[str]) -> Contents
+    # type: (str, list[str]) -> Contents
     """Read the metastore and archives that the manifest of a portable backup lists."""
     return read_manifest(dest, names, lambda manifest: _portable_contents(dest, manifest))
 
 
 def _portable_contents(dest, manifest):
-    # type: (str, Dict[str, Any]) -> Contents
+    # type: (str, dict[str, t.Any]) -> Contents
     metastore = unpack_meta(os.path.join(dest, os_path(manifest["meta"]["fileName"])), manifest["meta"]["size"])
     file_counts = {}
     for entry in manifest["files"] or []:
@@ -478,7 +478,7 @@ def _portable_contents(dest, manifest):
 
 
 def read_manifest(dest, names, understand):
-    # type: (str, List[str], Callable[[Dict[str, Any]], Any]) -> Any
+    # type: (str, list[str], t.Callable[[dict[str, t.Any]], t.Any]) -> t.Any
     """Find the only manifest and return understand(manifest). A key that it misses makes the manifest invalid."""
     manifests = [name for name in names if name.endswith(".manifest")]
     if len(manifests) != 1:
@@ -492,7 +492,7 @@ def read_manifest(dest, names, understand):
 
 
 def unpack_meta(path, size):
-    # type: (str, int) -> Dict[str, Any]
+    # type: (str, int) -> dict[str, t.Any]
     """Return the parsed metastore in a .meta file. size: the bytes that it must have."""
     if not os.path.isfile(path):
         raise broken(path, "it is missing")
@@ -527,7 +527,7 @@ def read_archive(path, size):
 
 
 def read_tar(path, opener):
-    # type: (str, Callable[[str, str], Any]) -> Archive
+    # type: (str, t.Callable[[str, str], t.Any]) -> Archive
     """Read a tar archive to its end. Raises FleetError if it is empty, truncated or damaged."""
     if not os.path.getsize(path):
         raise broken(path, "it is empty. Backups omit b1 and bz1 shards; convert them with influx_tsm")

@@ -25,11 +25,11 @@ import os
 import resource
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.job import wait_until
 from ..._host.paths import os_path, path_text, status, unless_removed
 from ..._host.store import native
-from ..._typing import Any, Dict, Set  # noqa: F401
 from ..formats import keys, shard, tombstones, wal
 from ..formats.errors import parsing
 from ..formats.snappy import decompress
@@ -57,7 +57,7 @@ def delete_of(key, packed_range):
 
 
 def read_segment(stream, position, size_at_stop, deletes):
-    # type: (Any, int, int, Set[Delete]) -> int
+    # type: (t.Any, int, int, set[Delete]) -> int
     """Add a WAL segment's deletes since the stop to a set, from a position on. Return the next position."""
 
     def add(key, operation):
@@ -83,19 +83,19 @@ class Follower(object):
     """Reads the WAL of one shard. files_at_stop: the shard's entry in the manifest of the snapshot."""
 
     def __init__(self, directory, files_at_stop):
-        # type: (str, Dict[str, Any]) -> None
+        # type: (str, dict[str, t.Any]) -> None
         self._directory = directory
         self._sizes = {_number(name): file["size"] for name, file in files_at_stop.items() if name.endswith(wal.SUFFIX)}
         self._number = max(self._sizes) if self._sizes else 1
         if self._sizes.get(self._number) == 0:  # a start removes it (WAL.Open in tsm1/wal.go)
             self._number += 1
-        self._stream = None  # type: Any
+        self._stream = None  # type: t.Any
         self._position = 0
 
     def new_deletes(self):
-        # type: () -> Set[Delete]
+        # type: () -> set[Delete]
         """Return the deletes since the last call. Raises FleetError or EnvironmentError if any may have been missed."""
-        deletes = set()  # type: Set[Delete]
+        deletes = set()  # type: set[Delete]
         numbers = [_number(name) for name in shard.names(self._directory, wal.SUFFIX)]
         newest = max(numbers or [0])
         if newest < self._number and not self._stream and not self._sizes.get(self._number):
@@ -114,7 +114,7 @@ class Follower(object):
         return deletes
 
     def _read(self, deletes):
-        # type: (Set[Delete]) -> None
+        # type: (set[Delete]) -> None
         if not self._stream:
             path = os.path.join(self._directory, SEGMENT.format(self._number))
             self._stream = io.open(path, "rb", buffering=0)  # noqa: SIM115 (it must outlast the file's removal)
@@ -134,12 +134,12 @@ class Recorder(object):
     """Writes the log at a path, for the server that starts after the snapshot of a manifest."""
 
     def __init__(self, path, manifest):
-        # type: (str, Dict[str, Any]) -> None
+        # type: (str, dict[str, t.Any]) -> None
         self._path = path
         self._manifest = manifest
         self._wal_dir = os_path(manifest["dirs"]["wal"])
-        self._followers = {}  # type: Dict[str, Follower]
-        self._lost = set()  # type: Set[str]
+        self._followers = {}  # type: dict[str, Follower]
+        self._lost = set()  # type: set[str]
         self._size = 0
         os.close(os.open(path, os.O_CREAT | os.O_EXCL, 0o600))
 
@@ -158,7 +158,7 @@ class Recorder(object):
     def record(self):
         # type: () -> None
         """Make one pass."""
-        entry = {"until": time.time(), "deletes": {}, "lost": []}  # type: Dict[str, Any]
+        entry = {"until": time.time(), "deletes": {}, "lost": []}  # type: dict[str, t.Any]
         for path in shard.find(self._wal_dir):
             name = path_text(path)
             if name not in self._followers:
@@ -187,8 +187,8 @@ class DeleteLog(object):
         self._path = path
         self._position = 0
         self._until = 0.0
-        self._lost = set()  # type: Set[str]
-        self.deletes = collections.defaultdict(set)  # type: Dict[str, Set[Delete]]
+        self._lost = set()  # type: set[str]
+        self.deletes = collections.defaultdict(set)  # type: dict[str, set[Delete]]
 
     def covers(self, name, moment):
         # type: (str, float) -> bool

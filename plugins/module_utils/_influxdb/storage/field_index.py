@@ -18,7 +18,6 @@ import struct
 
 from ..._errors import FleetError
 from ..._host.paths import list_dir, move_aside, path_text, unless_removed
-from ..._typing import List  # noqa: F401
 from ..formats.shard import find
 
 INDEX = "fields.idx"
@@ -67,7 +66,7 @@ def may_have_deletion(data_dir):
 
 
 def log_entries(shard_dir):
-    # type: (str) -> List[bytes]
+    # type: (str) -> list[bytes]
     """Return the complete entries of a shard's log. Each is preceded by its length."""
     log = io.BytesIO(content(os.path.join(shard_dir, LOG)))
     size = len(log.getvalue())

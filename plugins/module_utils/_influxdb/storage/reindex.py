@@ -19,10 +19,10 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._host import files, links
 from ..._host.error_output import failure_text
 from ..._host.paths import list_dir, move_aside, os_path, path_text
-from ..._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from ..._version_rules.influxdb import BUILDS_TSI1, COMPACTS_SERIES_FILES, FIELD_INDEX_LOG, SERVER_REBUILDS_TSI1, TABLE
 from ..formats.series_file import SERIES, is_compacted
 from . import field_index
@@ -31,7 +31,7 @@ INDEX = "index"
 
 
 def tsi_format_changes(old, new):
-    # type: (Tuple[int, ...], Tuple[int, ...]) -> bool
+    # type: (tuple[int, ...], tuple[int, ...]) -> bool
     """Return whether version old cannot use the tsi1 files of version new."""
     return TABLE.is_crossed("new_tsi1_format", old, new)
 
@@ -40,7 +40,7 @@ class Reindex(object):
     """The indexes of one stopped server. params: the storage option of node_swap. old: the version that will start."""
 
     def __init__(self, params, old, new, run_command):
-        # type: (Dict[str, Any], Tuple[int, ...], Tuple[int, ...], Callable[..., Any]) -> None
+        # type: (dict[str, t.Any], tuple[int, ...], tuple[int, ...], t.Callable[..., t.Any]) -> None
         self.data = os_path(params["data_dir"])
         self.wal = os_path(params["wal_dir"])
         self.configured_type = params["index_version"]
@@ -49,9 +49,9 @@ class Reindex(object):
         self.run_command = run_command
 
     def run(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         """Reset or convert the indexes of every database that needs it; return whether any did."""
-        databases_by_outcome = {}  # type: Dict[str, List[str]]
+        databases_by_outcome = {}  # type: dict[str, list[str]]
         for database in _directories(self.data):
             outcome = self._reindex_database(database)
             if outcome:
@@ -87,7 +87,7 @@ class Reindex(object):
         return "compacted series file replaced, " + outcome
 
     def _remove_unmerged_field_indexes(self, shards):
-        # type: (List[str]) -> bool
+        # type: (list[str]) -> bool
         """Move aside the field indexes with a log that only the new version reads. Return whether there were any."""
         if not FIELD_INDEX_LOG.is_crossed(self.old, self.new):
             return False
@@ -98,14 +98,14 @@ class Reindex(object):
         return had_log
 
     def _to_inmem(self, shards):
-        # type: (List[str]) -> str
+        # type: (list[str]) -> str
         """Remove the tsi1 indexes, and return the outcome."""
         for shard in shards:
             remove_index(shard, self.data)
         return "index rebuilt as inmem"
 
     def _to_tsi1(self, shards):
-        # type: (List[str]) -> str
+        # type: (list[str]) -> str
         """Have the tsi1 indexes rebuilt, or else fall back to inmem for all shards. Return the outcome."""
         if not BUILDS_TSI1.applies_to(self.old):
             return self._to_inmem(shards) + " (this version cannot build tsi1 from existing data)"
@@ -160,13 +160,13 @@ def _own_index(shard):
 
 
 def _directories(parent):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     paths = [os.path.join(parent, name) for name in list_dir(parent)]
     return [path for path in paths if os.path.isdir(path)]
 
 
 def _shards(database):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the directories of a database's shards."""
     shards = []
     for policy in _directories(database):

@@ -24,6 +24,7 @@ import signal
 import stat
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import duplicates, execution, links, procfs
 from ..._host import files as tools
@@ -31,7 +32,6 @@ from ..._host.error_output import failure_text
 from ..._host.paths import free_space, list_dir, move_aside, os_path, path_text
 from ..._host.store import make_dir, read_json, write_json
 from ..._text import plural
-from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..formats.shards import file_format, subdirectories
 
 KEPT = ".dbfleet-b1"
@@ -64,25 +64,25 @@ class Conversion(object):
     """
 
     def __init__(self, params, run_command):
-        # type: (Dict[str, Any], Callable[..., Any]) -> None
+        # type: (dict[str, t.Any], t.Callable[..., t.Any]) -> None
         self.data = links.resolve(os_path(params["data_dir"]))
         self.wal = links.resolve(os_path(params["wal_dir"]))
         self.program = params["program"]
         self.kept = self.data + KEPT
         self._record_path = os.path.join(self.kept, "converted.json")
         self._run_command = run_command
-        self.notes = []  # type: List[str]
+        self.notes = []  # type: list[str]
 
     # Inspection
 
     def due(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the unconverted shards, sorted by id."""
         unconverted = [shard_path for shard_path in shard_paths(self.data) if _is_shard_file(self._path(shard_path))]
         return sorted(unconverted, key=lambda shard_path: int(os.path.basename(shard_path)))
 
     def leftovers(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the ID.tsm directories of an interrupted conversion."""
         return [
             shard_path
@@ -91,7 +91,7 @@ class Conversion(object):
         ]
 
     def undoable(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the converted shards that have had no writes or deletes since."""
         return [shard_path for shard_path in self._kept_shards() if not self._has_changed(shard_path)]
 
@@ -106,7 +106,7 @@ class Conversion(object):
         return any(shard_path not in self._verified() for shard_path in self._kept_shards())
 
     def running(self):
-        # type: () -> List[int]
+        # type: () -> list[int]
         """Return the influx_tsm processes that use the data directory."""
         name = os.path.basename(self.program or "influx_tsm")
         # The data directory is the last argument.
@@ -117,17 +117,17 @@ class Conversion(object):
         return os.path.join(self.data, shard_path)
 
     def _kept_shards(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return shard_paths(self.kept)
 
     def _verified(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return for each verified shard what _content() returned right after its conversion."""
-        recorded = read_json(self._record_path).get("shards", {})  # type: Dict[str, Any]
+        recorded = read_json(self._record_path).get("shards", {})  # type: dict[str, t.Any]
         return {os_path(shard_path): content for shard_path, content in recorded.items()}
 
     def _record_verified(self, contents):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         recorded = {path_text(shard_path): content for shard_path, content in contents.items()}
         write_json(self._record_path, {"shards": recorded}, durable=True)
 
@@ -140,12 +140,12 @@ class Conversion(object):
         return self._content(shard_path) != verified[shard_path]
 
     def _wal_files(self, shard_path):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the files of a shard's WAL that are not empty."""
         return [path for path in files_below(os.path.join(self.wal, shard_path)) if os.path.getsize(path)]
 
     def _content(self, shard_path):
-        # type: (str) -> List[List[Any]]
+        # type: (str) -> list[list[t.Any]]
         """Return the names, sizes and times of a tsm1 shard's files, including its WAL."""
         stored = [path for path in files_below(self._path(shard_path)) if path.endswith(STORED)]
         paths = stored + self._wal_files(shard_path)
@@ -180,12 +180,12 @@ class Conversion(object):
                 )
 
     def _space_needed(self, due):
-        # type: (List[str]) -> Dict[str, int]
+        # type: (list[str]) -> dict[str, int]
         """Return the bytes needed on each file system, by one of its directories."""
         kept_parent = os.path.dirname(self.kept)
         kept_device = os.stat(kept_parent).st_dev
-        directory_by_device = {}  # type: Dict[int, str]
-        needed = {}  # type: Dict[str, int]
+        directory_by_device = {}  # type: dict[int, str]
+        needed = {}  # type: dict[str, int]
 
         def add(size, device, directory):
             # type: (int, int, str) -> None
@@ -202,7 +202,7 @@ class Conversion(object):
         return needed
 
     def convert(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Convert the shards. Return shards, points, filtered, bytes and notes, or {} if there is nothing to do.
 
         On a FleetError all shards are unchanged. The reason shards-unflushed means that a WAL has points, which
@@ -224,7 +224,7 @@ class Conversion(object):
             raise
 
     def _handle_leftovers(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Adopt or move aside the leftovers of an interrupted conversion, and return a note for each."""
         notes = []
         for shard_path in self.leftovers():
@@ -242,7 +242,7 @@ class Conversion(object):
         return notes
 
     def _refuse_unflushed(self, due):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         unflushed = [shard_path for shard_path in due if self._wal_files(shard_path)]
         if unflushed:
             raise FleetError(
@@ -255,7 +255,7 @@ class Conversion(object):
             )
 
     def _perform(self, due):
-        # type: (List[str]) -> Dict[str, Any]
+        # type: (list[str]) -> dict[str, t.Any]
         """Keep the originals, convert, verify and record that. Return points, filtered, shards and bytes."""
         originals = [os.stat(self._path(shard_path)) for shard_path in due]
         for shard_path in due:
@@ -304,7 +304,7 @@ class Conversion(object):
     # Rollback
 
     def undo(self, only_unverified=False):
-        # type: (bool) -> List[str]
+        # type: (bool) -> list[str]
         """Restore the original files. Return the shards that stay tsm1 because they have changed; 0.10 reads those too.
 
         only_unverified: undo just an interrupted conversion, and return [].
@@ -369,7 +369,7 @@ def _has_later_writes(path, kept):
 
 
 def rehearse(params, run_command, sleep):
-    # type: (Dict[str, Any], Callable[..., Any], Callable[[float], None]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Callable[..., t.Any], t.Callable[[float], None]) -> dict[str, t.Any]
     """Test the converter on a copy of the smallest shard of each format. Return shards, points and bytes.
 
     params are those of Conversion, plus scratch, a temporary directory.
@@ -378,7 +378,7 @@ def rehearse(params, run_command, sleep):
     conversion.refuse()
     scratch_data = os.path.join(params["scratch"], "data")
     tools.remove_entry(params["scratch"])
-    copied_by_format = {}  # type: Dict[str, str]
+    copied_by_format = {}  # type: dict[str, str]
     copied_bytes = 0
     points = 0
     try:
@@ -407,7 +407,7 @@ def rehearse(params, run_command, sleep):
 
 
 def copy_if_stable(path, target, sleep):
-    # type: (str, str, Callable[[float], None]) -> bool
+    # type: (str, str, t.Callable[[float], None]) -> bool
     """Copy a file that the server may be writing to. Return False if it changed during every attempt."""
     make_dir(os.path.dirname(target))
     for attempt in range(COPY_ATTEMPTS):
@@ -424,7 +424,7 @@ def copy_if_stable(path, target, sleep):
 
 
 def convert_all(program, data_dir, shard_count, run_command):
-    # type: (str, str, int, Callable[..., Any]) -> Dict[str, int]
+    # type: (str, str, int, t.Callable[..., t.Any]) -> dict[str, int]
     """Run influx_tsm on a data directory. Return the points that it wrote, and those it filtered as NaN or infinite.
 
     Raises FleetError unless its summary accounts for every shard and every point.
@@ -456,7 +456,7 @@ def convert_all(program, data_dir, shard_count, run_command):
 
 
 def shard_paths(data_dir):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return DATABASE/POLICY/NAME of every entry at the level of shards."""
     paths = []
     for database in subdirectories(data_dir):
@@ -473,7 +473,7 @@ def _is_shard_file(path):
 
 
 def files_below(path):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     paths = []
     for directory, _subdirectories, names in os.walk(path):
         paths += [os.path.join(directory, name) for name in names]

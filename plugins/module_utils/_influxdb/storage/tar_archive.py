@@ -12,7 +12,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ..._typing import BinaryIO, Iterator  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 BLOCK_SIZE = 512
 
@@ -31,7 +31,7 @@ PAX_PATH = re.compile(br"^\d+ path=([^\n]*)\n", re.MULTILINE)
 
 
 def file_names(stream):
-    # type: (BinaryIO) -> Iterator[str]
+    # type: (t.BinaryIO) -> t.Iterator[str]
     """Yield the names of the regular files. Raises ValueError if a header is damaged or the archive is truncated."""
     pax_name = None
     while True:
@@ -55,7 +55,7 @@ def file_names(stream):
 
 
 def _read_block(stream):
-    # type: (BinaryIO) -> bytes
+    # type: (t.BinaryIO) -> bytes
     block = stream.read(BLOCK_SIZE)
     if len(block) != BLOCK_SIZE:
         raise ValueError("it is truncated")

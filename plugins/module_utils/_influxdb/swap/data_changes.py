@@ -17,11 +17,11 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import move_aside, os_path, path_text
 from ..._swap.data import DataChange
 from ..._text import plural
-from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..formats.meta_file import content_of, load, metastore_in, parse_metastore, shards_of
 from ..metastore.backup import META_DB, RAFT
 from ..metastore.completeness import shards_on_disk
@@ -35,9 +35,9 @@ RESTORE_LIMIT = 300
 
 
 def data_changes(parameters, directory, run_command, clock):
-    # type: (Dict[str, Any], str, Callable[..., Any], Callable[[], float]) -> List[DataChange]
+    # type: (dict[str, t.Any], str, t.Callable[..., t.Any], t.Callable[[], float]) -> list[DataChange]
     """Return the migrations that node_swap's options request, in order. directory is the swap's backup directory."""
-    changes = []  # type: List[DataChange]
+    changes = []  # type: list[DataChange]
     if parameters["shards"]:
         changes.append(Shards(Conversion(parameters["shards"], run_command)))
     if parameters["metastore"]:
@@ -67,7 +67,7 @@ class Shards(DataChange):
         return bool(self.conversion.undoable())
 
     def perform(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         result = self.conversion.convert()
         for line in result.get("notes", []):
             note(line)
@@ -76,7 +76,7 @@ class Shards(DataChange):
         return bool(result)
 
     def _summary(self, result):
-        # type: (Dict[str, Any]) -> str
+        # type: (dict[str, t.Any]) -> str
         """Return the note on a conversion that has converted shards."""
         message = (
             "{0} with {1} converted to tsm1 (NaN and infinite values dropped: {filtered}); "
@@ -88,7 +88,7 @@ class Shards(DataChange):
         return message.format(shards, points, kept, filtered=result["filtered"], bytes=result["bytes"])
 
     def undo(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         """Put back the original files of the shards that have not changed since their conversion.
 
         This runs before the metadata is restored, so that the old version cannot start on half-restored shards.
@@ -110,7 +110,7 @@ class Metastore(DataChange):
     step = "metastore"
 
     def __init__(self, params, directory, run_command, clock):
-        # type: (Dict[str, Any], str, Callable[..., Any], Callable[[], float]) -> None
+        # type: (dict[str, t.Any], str, t.Callable[..., t.Any], t.Callable[[], float]) -> None
         self.params = params
         self.directory = directory
         self.run_command = run_command
@@ -123,7 +123,7 @@ class Metastore(DataChange):
         return os.path.exists(os.path.join(self.meta_dir, META_DB))
 
     def _old_metastore(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         return load(os_path(self.params["backup"]))
 
     def needs_copy(self):
@@ -147,7 +147,7 @@ class Metastore(DataChange):
             return False
 
     def _shard_dirs(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return [os_path(self.params["data_dir"]), os_path(self.params["wal_dir"])]
 
     def refuse(self):
@@ -161,7 +161,7 @@ class Metastore(DataChange):
             refuse_stale(os.path.join(self.meta_dir, RAFT), self.params["raft_sha256"])
 
     def perform(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         keep = os.path.join(self.directory, "metastore")
         params = dict(self.params, keep=keep, timeout=RESTORE_LIMIT)
         source = Source(os_path(self.params["backup"]), self.params["sha256"])
@@ -173,7 +173,7 @@ class Metastore(DataChange):
         return True
 
     def undo(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         """Move aside the shards that the old metastore lacks.
 
         The old version would reuse their ids and serve their contents.

@@ -20,12 +20,12 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import os_path
 from ..._release import FORM
 from ..._swap.backup import Backup
 from ..._swap.hooks import Hooks
-from ..._typing import Any, Callable, Dict, Tuple  # noqa: F401
 from ..._version_rules.influxdb import COMPACTS_SERIES_FILES
 from ..formats import shard
 from ..storage import field_index
@@ -40,7 +40,7 @@ LAST_PATIENCE = 5
 
 
 def swap_hooks(parameters, copies_dir, run_command):
-    # type: (Dict[str, Any], str, Callable[..., Any]) -> Hooks
+    # type: (dict[str, t.Any], str, t.Callable[..., t.Any]) -> Hooks
     """Return the hooks for the parameters of node_swap."""
     if parameters.get("storage"):
         return StorageHooks(parameters["storage"], CompactionGuard(parameters["service"]), copies_dir, run_command)
@@ -51,7 +51,7 @@ def swap_hooks(parameters, copies_dir, run_command):
 
 
 def reindex_for(params, run_command):
-    # type: (Dict[str, Any], Callable[..., Any]) -> Reindex
+    # type: (dict[str, t.Any], t.Callable[..., t.Any]) -> Reindex
     """Return the index downgrade for the option storage."""
     return Reindex(params, _version(params, "from_version"), _version(params, "to_version"), run_command)
 
@@ -92,7 +92,7 @@ class StorageHooks(Hooks):
     """params: the option storage. copies_dir: where the swap saves the files from before the change."""
 
     def __init__(self, params, guard, copies_dir, run_command):
-        # type: (Dict[str, Any], CompactionGuard, str, Callable[..., Any]) -> None
+        # type: (dict[str, t.Any], CompactionGuard, str, t.Callable[..., t.Any]) -> None
         self.guard = guard
         self.copies_dir = copies_dir
         self._params = params
@@ -101,7 +101,7 @@ class StorageHooks(Hooks):
         self.reindex = reindex_for(params, run_command)
 
     def configure_service(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         was_installed = os.path.exists(self.guard.functions)
         if not self._needs_guard(self._new_version):
             return self.guard.remove()
@@ -120,7 +120,7 @@ class StorageHooks(Hooks):
         return self.guard.remove()
 
     def _needs_guard(self, version):
-        # type: (Tuple[int, ...]) -> bool
+        # type: (tuple[int, ...]) -> bool
         """Return whether the start of a version could corrupt an index, and the operator allows the guard."""
         if not COMPACTS_SERIES_FILES.applies_to(version) or not self._params.get("compaction_guard", True):
             return False
@@ -144,12 +144,12 @@ class StorageHooks(Hooks):
         return self.guard.is_loaded_by(os.path.join(self.copies_dir, former_loader["copy"]))
 
     def downgrade_data(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         return self.reindex.run(note)
 
 
 def _version(params, name):
-    # type: (Dict[str, Any], str) -> Tuple[int, ...]
+    # type: (dict[str, t.Any], str) -> tuple[int, ...]
     """Return the numbers of the version in an option. Raises FleetError if it is no version."""
     match = FORM.match(params[name])
     if not match:

@@ -21,12 +21,12 @@ __metaclass__ = type
 import contextlib
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
 from ..._evidence import sentences_of
 from ..._host.files import remove_entry, sync_tree
 from ..._host.store import read_json
 from ..._swap.data import DataChange, Snapshots  # noqa: F401 (read by type comments)
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from ..formats import integrity
 from ..snapshot import snapshot
 from ..snapshot.restore import Restore
@@ -35,13 +35,13 @@ from ..verify import rounds, start
 
 
 def from_options(parameters, backup_dir, probe):
-    # type: (Dict[str, Any], str, Any) -> Tuple[List[DataChange], Snapshots]
+    # type: (dict[str, t.Any], str, t.Any) -> tuple[list[DataChange], Snapshots]
     """Return the data changes and the snapshots that the option snapshot of node_swap asks for."""
     dirs = snapshot.directories(parameters["snapshot"])
     is_restore_requested = parameters["snapshot"]["restore"] and parameters["state"] == "restored"
     restore = Restore(dirs, backup_dir, is_restore_requested)
 
-    changes = []  # type: List[DataChange]
+    changes = []  # type: list[DataChange]
     # Without a request, an interrupted restore may have to be finished. Without a snapshot, a request must be refused.
     if restore.source or restore.is_requested:
         changes.append(restore)
@@ -57,22 +57,22 @@ class SwapSnapshots(Snapshots):
     """
 
     def __init__(self, dirs, backup_dir, probe, restore):
-        # type: (Dict[str, str], str, Any, DataChange) -> None
+        # type: (dict[str, str], str, t.Any, DataChange) -> None
         self._dirs = dirs
         self._backup_dir = backup_dir
         self._probe = probe
         self._restore = restore
-        self._builder = None  # type: Optional[snapshot.Builder]
-        self._taken = []  # type: List[snapshot.Snapshot]
+        self._builder = None  # type: t.Optional[snapshot.Builder]
+        self._taken = []  # type: list[snapshot.Snapshot]
         # Reports a failed snapshot. Only a rollback has this function.
-        self._warn = None  # type: Optional[Callable[[str], None]]
+        self._warn = None  # type: t.Optional[t.Callable[[str], None]]
 
     def _is_rollback(self):
         # type: () -> bool
         return self._warn is not None
 
     def begin_rollback(self, note):
-        # type: (Callable[[str], None]) -> None
+        # type: (t.Callable[[str], None]) -> None
         """Discard an unfinished snapshot, and set the upgrade's verdict aside: the rollback needs one of its own."""
         self._warn = note
         self._discard_unfinished()
@@ -98,12 +98,12 @@ class SwapSnapshots(Snapshots):
             builder.prepare()  # what the server has written during these checks
 
     def _refuse_removed_files(self, dirs):
-        # type: (Dict[str, str]) -> None
+        # type: (dict[str, str]) -> None
         """Raise FleetError if the server has deleted files open that the data check did not list."""
         accepted = read_json(os.path.join(self._backup_dir, snapshot.CHECKED)).get("removed", ())
 
         def newly_removed():
-            # type: () -> List[str]
+            # type: () -> list[str]
             problems = sentences_of(integrity.removed_while_open(dirs))
             return [problem for problem in problems if problem not in accepted]
 
@@ -164,7 +164,7 @@ class SwapSnapshots(Snapshots):
 
     @contextlib.contextmanager
     def _handling_failure(self):
-        # type: () -> Iterator[None]
+        # type: () -> t.Iterator[None]
         """Discard the unfinished snapshot if a block fails. The error stops an upgrade, but never a rollback."""
         try:
             yield

@@ -16,12 +16,12 @@ __metaclass__ = type
 import os
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, error_in
 from ..._host.job import wait_until
 from ..._host.paths import path_text
 from ..._host.progress import speed
 from ..._host.store import make_dir
-from ..._typing import Any, Callable, Dict, Optional, Type  # noqa: F401
 from .job import PROGRESS, Job  # noqa: F401 (read by type comments)
 from .state import CANCEL, State
 
@@ -32,7 +32,7 @@ NEXT_RUN = {"transfer": "continues the transfer", "comparison": "restarts the co
 
 
 def too_late(job_name, limit, progress):
-    # type: (str, float, Dict[str, Any]) -> FleetError
+    # type: (str, float, dict[str, t.Any]) -> FleetError
     """Return the error for a job that has not ended within limit seconds."""
     return FleetError(
         "After {0:.0f} seconds {1[shards_done]} of {1[shards_total]} shards are done".format(limit, progress),
@@ -46,7 +46,7 @@ class Call(object):
     """spawn(action, log) runs the action in a process that outlives this one and inherits its lock."""
 
     def __init__(self, job_class, params, check_mode, spawn):
-        # type: (Type[Job], Dict[str, Any], bool, Callable[[Callable[[], None], str], None]) -> None
+        # type: (type[Job], dict[str, t.Any], bool, t.Callable[[t.Callable[[], None], str], None]) -> None
         self._job_class = job_class
         self._params = params
         self._check_mode = check_mode
@@ -57,12 +57,12 @@ class Call(object):
         self._identity["job"] = job_class.NAME
         self._began = time.time()
         # The result "started": True if this call spawned the process, False if it joined one, None if there is none.
-        self._started = None  # type: Optional[bool]
+        self._started = None  # type: t.Optional[bool]
         self._has_work = False
         self._bytes_before = 0
 
     def perform(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the module's result, or raise the job's error with that result as its facts."""
         if self._check_mode:
             return self._predict()
@@ -88,7 +88,7 @@ class Call(object):
         return self._follow()
 
     def _predict(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the result in check mode: a transfer is only planned, and a comparison runs in this process."""
         job = self._job_class(self._params, self._state)
         self._has_work = bool(job.due)
@@ -105,7 +105,7 @@ class Call(object):
         return self._state.has_lost_lock(holder.get("run", ""))
 
     def _running_identity(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         identity = self._lock.holder()
         identity.pop("run", None)
         return identity
@@ -125,7 +125,7 @@ class Call(object):
             job.run()
 
     def _follow(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Wait until the job's process is gone or the time is over, and return the outcome."""
         if not self._started:
             self._bytes_before = self._state.read(self._job_class.RECORD).get("bytes_done", 0)
@@ -147,7 +147,7 @@ class Call(object):
         return self._outcome(record)
 
     def _outcome(self, record):
-        # type: (Dict[str, Any]) -> Dict[str, Any]
+        # type: (dict[str, t.Any]) -> dict[str, t.Any]
         """Return the module's result for a job's record, or raise its error."""
         seconds = time.time() - self._began
         progress = {name: record[name] for name in PROGRESS}
@@ -168,7 +168,7 @@ class Call(object):
         return result
 
     def _is_change(self, record):
-        # type: (Dict[str, Any]) -> bool
+        # type: (dict[str, t.Any]) -> bool
         """Return whether the job has stored values, or may still do so."""
         if not self._job_class.WRITES or not self._has_work:
             return False

@@ -20,8 +20,8 @@ __metaclass__ = type
 import functools
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import name_list, problem_of
-from ..._typing import Any, Dict, Iterable, List, Optional, Set  # noqa: F401
 from ..._verdict import objection
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION
@@ -53,18 +53,18 @@ class Comparison(job.Job):
 
     @staticmethod
     def results():
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         counts = {kind + "_values": 0 for kind in COUNTED}
         return dict(counts, comparison={}, equal=False, behind=False, shards_read=0)
 
     def __init__(self, params, state):
-        # type: (Dict[str, Any], State) -> None
+        # type: (dict[str, t.Any], State) -> None
         super(Comparison, self).__init__(params, state)
         self._migration_began = state.read(BEGAN).get("time") or int(time.time() * BILLION)
         self._rollups = Rollups(self.source.databases.values(), self._migration_began)
         self._owners_by_shard = {shard.get("id"): shard.get("owners") for shard in params["shards"]}
         self._total = Tally()
-        self._skipped = []  # type: List[str]
+        self._skipped = []  # type: list[str]
         self._has_expired_time = False
         self._has_awaited_handoff = False
         spans = list(self.source.spans)
@@ -110,7 +110,7 @@ class Comparison(job.Job):
             self.state.write(VERIFIED + span.key, to_save)
 
     def _joint_version(self, span, version):
-        # type: (Span, str) -> Optional[str]
+        # type: (Span, str) -> t.Optional[str]
         """Return a checksum of the source's files and of each replica's size and modification time.
 
         Return None if the option shards does not have that time for every replica, or if no replica was written.
@@ -133,7 +133,7 @@ class Comparison(job.Job):
         return checksum([version, self.state.baseline(span).version, self.params["data_nodes"], replicas])
 
     def _can_reuse(self, saved, joint_version):
-        # type: (Dict[str, Any], Optional[str]) -> bool
+        # type: (dict[str, t.Any], t.Optional[str]) -> bool
         """Return whether the saved result of a span still holds, and was obtained by a method that is allowed now."""
         if not joint_version or saved.get("version") != joint_version:
             return False
@@ -169,7 +169,7 @@ class Comparison(job.Job):
         return self.files.is_intact(span, baseline.files) and self.files.is_served(span)
 
     def _unequal(self, span, times, stored):
-        # type: (Span, TimeRange, Dict[bytes, digests.Digest]) -> Dict[bytes, int]
+        # type: (Span, TimeRange, dict[bytes, digests.Digest]) -> dict[bytes, int]
         """Return narrowing.unequal() for the measurements of the source and of every node."""
         names = set(stored)
         for reader in self.readers:
@@ -178,7 +178,7 @@ class Comparison(job.Job):
         return narrowing.unequal(stored, self.served(self.readers, span.place, selections))
 
     def _narrow(self, span, content, times, stored, is_live):
-        # type: (Span, Content, TimeRange, Dict[bytes, digests.Digest], bool) -> Tally
+        # type: (Span, Content, TimeRange, dict[bytes, digests.Digest], bool) -> Tally
         """Return the tally of the values that differ.
 
         is_live: the source was written since the transfer. A client may then be about to send the target the same, so
@@ -202,7 +202,7 @@ class Comparison(job.Job):
             pause *= PAUSE_FACTOR
 
     def _classify(self, span, mismatches):
-        # type: (Span, Iterable[narrowing.Mismatch]) -> Tally
+        # type: (Span, t.Iterable[narrowing.Mismatch]) -> Tally
         baseline = self.state.baseline(span)
         if span.ids:
             deleted = baseline.deleted
@@ -216,7 +216,7 @@ class Comparison(job.Job):
         return result
 
     def _kind(self, span, mismatch, deleted):
-        # type: (Span, narrowing.Mismatch, Dict[bytes, int]) -> str
+        # type: (Span, narrowing.Mismatch, dict[bytes, int]) -> str
         """Return the kind of a mismatch. deleted: as in Baseline."""
         measurement = mismatch.measurement
         value = mismatch.value
@@ -258,7 +258,7 @@ class Comparison(job.Job):
         if self._total.count(tally.MISSING):
             self.state.save_finished(self.finished)
 
-        shard_ids = set()  # type: Set[int]
+        shard_ids = set()  # type: set[int]
         for span in self.due:
             shard_ids.update(span.ids)
         comparison = self._total.record(len(shard_ids), self._skipped, self.accepted)
@@ -268,7 +268,7 @@ class Comparison(job.Job):
         self.record.update(comparison=comparison, equal=not objection(comparison))
 
     def _notes(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return what the comparison has left out or could not distinguish."""
         notes = []
         if self._has_expired_time:
@@ -296,14 +296,14 @@ def _has_current_digests(baseline, version, times):
 
 
 def _count_source_values(result, stored):
-    # type: (Tally, Dict[bytes, digests.Digest]) -> None
+    # type: (Tally, dict[bytes, digests.Digest]) -> None
     """Set a tally's total: the values in the digests, and those that were held back from them."""
     digested = sum(digest.values for digest in stored.values())
     result.data[tally.SOURCE_VALUES] = result.count(tally.UNSENT) + digested
 
 
 def _count_held_back(result, span, reason, values):
-    # type: (Tally, Span, str, List[Any]) -> None
+    # type: (Tally, Span, str, list[t.Any]) -> None
     if not values:
         return
     measurement, _tags = keys.parse_series(values[0].series)

@@ -22,7 +22,7 @@ import collections
 import itertools
 import re
 
-from ..._typing import Any, Callable, Container, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..formats import column, keys
 from ..formats.shard import Shard
 from ..formats.sorting import merged
@@ -49,11 +49,11 @@ class Content(object):
     """A consistent view of a span, as a context manager."""
 
     def __init__(self, span, advance=lambda _done: None):
-        # type: (Any, Callable[[int], None]) -> None
+        # type: (t.Any, t.Callable[[int], None]) -> None
         """advance(bytes) receives how much of the TSM files' blocks has been read."""
         self._advance = advance
         self._shards = [Shard(span.dirs, path) for path in span.paths]
-        self._hold_back = _ignore  # type: Callable[[str, List[Value]], None]
+        self._hold_back = _ignore  # type: t.Callable[[str, list[Value]], None]
 
     def __enter__(self):
         # type: () -> Content
@@ -66,7 +66,7 @@ class Content(object):
         return self
 
     def __exit__(self, *_error):
-        # type: (*Any) -> None
+        # type: (*t.Any) -> None
         for shard in self._shards:
             shard.__exit__()
 
@@ -82,7 +82,7 @@ class Content(object):
         return total
 
     def chunks(self, first, last, measurements=None, hold_back=None):
-        # type: (int, int, Optional[Container[bytes]], Optional[Callable[[str, List[Value]], None]]) -> Iterator[Chunk]
+        # type: (int, int, t.Optional[t.Container[bytes]], t.Optional[t.Callable[[str, list[Value]], None]]) -> t.Iterator[Chunk]
         """Yield the values of some measurements, or of all. hold_back(reason, values) receives those left out."""
         self._hold_back = hold_back or _ignore
         all_columns = merged([shard.columns() for shard in self._shards])
@@ -104,14 +104,14 @@ class Content(object):
             self._advance(bytes_read)
 
     def _field_streams(self, measurement, series, series_columns, first, last, obstacle):
-        # type: (bytes, bytes, Iterable[Tuple[bytes, List[Any]]], int, int, str) -> Iterator[Iterator[Chunk]]
+        # type: (bytes, bytes, t.Iterable[tuple[bytes, list[t.Any]]], int, int, str) -> t.Iterator[t.Iterator[Chunk]]
         """Yield a stream of chunks for each field of a series."""
         for key, columns in series_columns:
             _series, _separator, field = key.partition(keys.SEPARATOR)
             yield self._field_chunks(Chunk(measurement, series, field, (), ()), columns, first, last, obstacle)
 
     def _field_chunks(self, names, columns, first, last, series_obstacle):
-        # type: (Chunk, List[Any], int, int, str) -> Iterator[Chunk]
+        # type: (Chunk, list[t.Any], int, int, str) -> t.Iterator[Chunk]
         """Yield the values of one field. names: a chunk without values. columns: the field in each shard."""
         measurement, series, field, _times, _values = names
         obstacle = series_obstacle or _field_obstacle(field)
@@ -142,7 +142,7 @@ class Content(object):
         )
 
     def _runs(self, names, columns, first, last):
-        # type: (Chunk, List[Any], int, int) -> Iterator[Tuple[List[int], List[Any]]]
+        # type: (Chunk, list[t.Any], int, int) -> t.Iterator[tuple[list[int], list[t.Any]]]
         """Yield timestamps and values of one type, in time order."""
         for window_start, window_end, blocks_by_shard in column.windows(*columns):
             start = max(window_start, first)
@@ -162,9 +162,9 @@ class Content(object):
                 yield list(run_times), list(run_values)
 
     def _merge(self, names, blocks_by_shard, start, end):
-        # type: (Chunk, List[List[column.Block]], int, int) -> Dict[int, Any]
+        # type: (Chunk, list[list[column.Block]], int, int) -> dict[int, t.Any]
         """Return the values of a window by timestamp. Hold back each that a later shard replaces with another."""
-        points = {}  # type: Dict[int, Any]
+        points = {}  # type: dict[int, t.Any]
         for blocks in blocks_by_shard:
             if not blocks:
                 continue
@@ -180,26 +180,26 @@ class Content(object):
 
 
 def values_of(chunk):
-    # type: (Chunk) -> List[Value]
+    # type: (Chunk) -> list[Value]
     literals = line_protocol.literals(chunk.values)
     return [Value(chunk.series, chunk.field, time, literal) for time, literal in zip(chunk.times, literals)]
 
 
 def _series_of(keyed_columns):
-    # type: (Tuple[bytes, Any]) -> bytes
+    # type: (tuple[bytes, t.Any]) -> bytes
     key, _columns = keyed_columns
     series, _separator, _field = key.partition(keys.SEPARATOR)
     return series
 
 
 def _type_of_value(point):
-    # type: (Tuple[int, Any]) -> type
+    # type: (tuple[int, t.Any]) -> type
     _time, value = point
     return type(value)
 
 
 def _typed(values, block):
-    # type: (List[Any], column.Block) -> List[Any]
+    # type: (list[t.Any], column.Block) -> list[t.Any]
     """Return decoded values, as Unsigned if their block has that type."""
     if not values or isinstance(values[0], (float, bool, bytes)):
         return values
@@ -232,7 +232,7 @@ def _field_obstacle(field):
 
 
 def _interleaved(streams):
-    # type: (Iterator[Iterator[Chunk]]) -> Iterator[Chunk]
+    # type: (t.Iterator[t.Iterator[Chunk]]) -> t.Iterator[Chunk]
     """Take one chunk from each stream in turn, with at most FIELDS_AT_ONCE of them open."""
     while True:
         open_streams = collections.deque(itertools.islice(streams, FIELDS_AT_ONCE))
@@ -247,5 +247,5 @@ def _interleaved(streams):
 
 
 def _ignore(_reason, _values):
-    # type: (str, List[Value]) -> None
+    # type: (str, list[Value]) -> None
     pass

@@ -19,7 +19,7 @@ import collections
 import hashlib
 import struct
 
-from ..._typing import Any, Dict, Iterable, Sequence, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 Digest = collections.namedtuple("Digest", ["total", "values", "last"])
 """total: the sum of the hashes. values: the number of values. last: the latest timestamp."""
@@ -28,12 +28,12 @@ EMPTY = Digest(total=0, values=0, last=-(2**63))
 
 
 def of(chunks):
-    # type: (Iterable[Any]) -> Dict[bytes, Digest]
+    # type: (t.Iterable[t.Any]) -> dict[bytes, Digest]
     """Return the digest of each measurement that has values."""
-    digests = {}  # type: Dict[bytes, Digest]
+    digests = {}  # type: dict[bytes, Digest]
     measurement = b""
     series = b""
-    fields = {}  # type: Dict[bytes, _FieldHash]
+    fields = {}  # type: dict[bytes, _FieldHash]
     for chunk in chunks:
         if chunk.series != series:
             _add_series(digests, measurement, fields)
@@ -54,7 +54,7 @@ def combined(first, second):
 
 
 def _add_series(digests, measurement, fields):
-    # type: (Dict[bytes, Digest], bytes, Dict[bytes, _FieldHash]) -> None
+    # type: (dict[bytes, Digest], bytes, dict[bytes, _FieldHash]) -> None
     """Add the complete fields of one series to the digest of its measurement."""
     total, values, last = digests.get(measurement, EMPTY)
     for field in fields.values():
@@ -77,7 +77,7 @@ class _FieldHash(object):
         self._values = hashlib.sha256()
 
     def update(self, times, values):
-        # type: (Sequence[int], Sequence[Any]) -> None
+        # type: (t.Sequence[int], t.Sequence[t.Any]) -> None
         value_type, packed = _pack(values)
         if value_type != self._type:
             packed = value_type + packed
@@ -95,7 +95,7 @@ class _FieldHash(object):
 
 
 def _pack(values):
-    # type: (Sequence[Any]) -> Tuple[bytes, bytes]
+    # type: (t.Sequence[t.Any]) -> tuple[bytes, bytes]
     """Return a letter for the type of some values, and their bytes."""
     first = values[0]
     if isinstance(first, float):

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import collections
 
-from ..._typing import Iterable, Iterator, List, Set  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api.timestamps import BILLION, LAST_TIME
 
 FIRST_TIME = -(2**63) + 2
@@ -41,7 +41,7 @@ def shard_group_start(time, duration):
 
 
 def intervals(extents):
-    # type: (Iterable[Extent]) -> Iterator[Interval]
+    # type: (t.Iterable[Extent]) -> t.Iterator[Interval]
     """Cut the time that shards cover at each of their bounds. Yield the parts in time order, with ascending ids."""
     edges = []
     for shard in extents:
@@ -49,7 +49,7 @@ def intervals(extents):
         edges.append((shard.last + 1, shard.id))
     edges.sort()
 
-    covering = set()  # type: Set[int]
+    covering = set()  # type: set[int]
     for (time, shard_id), (next_time, _next_id) in zip(edges, edges[1:]):
         if shard_id in covering:
             covering.remove(shard_id)
@@ -60,7 +60,7 @@ def intervals(extents):
 
 
 def uncovered(extents, covered):
-    # type: (List[Extent], List[Interval]) -> List[Interval]
+    # type: (list[Extent], list[Interval]) -> list[Interval]
     """Return the parts of some extents that lie in none of the covered intervals. The parts have no ids."""
     # Both kinds are cut together, and the sign of an id tells them apart.
     positive = [Extent(interval.first, interval.last, number) for number, interval in enumerate(covered, 1)]
@@ -73,13 +73,13 @@ def uncovered(extents, covered):
 
 
 def joined(ordered, shard_id):
-    # type: (List[Interval], int) -> List[Interval]
+    # type: (list[Interval], int) -> list[Interval]
     """Return the ordered intervals, with all from the first to the last that has this shard merged into one."""
     positions = [position for position, interval in enumerate(ordered) if shard_id in interval.ids]
     start = min(positions)
     end = max(positions) + 1
     parts = ordered[start:end]
-    ids = set()  # type: Set[int]
+    ids = set()  # type: set[int]
     for part in parts:
         ids.update(part.ids)
     whole = Interval(parts[0].first, parts[-1].last, sorted(ids))

@@ -17,9 +17,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.paths import path_text
 from ..._host.workers import Throttle
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from ..formats.outline import Outline
 from ..formats.pieces import Cutter
 from ..verify.probes import Probes
@@ -51,9 +51,9 @@ class Files(object):
     """
 
     def __init__(self, job):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self._job = job
-        self._replicas = None  # type: Optional[Replicas]
+        self._replicas = None  # type: t.Optional[Replicas]
 
     def replicas(self, span):
         # type: (Span) -> Replicas
@@ -65,7 +65,7 @@ class Files(object):
         return self._replicas
 
     def transfer(self, span, version, prepare_bounds):
-        # type: (Span, str, Callable[[], bool]) -> Optional[Baseline]
+        # type: (Span, str, t.Callable[[], bool]) -> t.Optional[Baseline]
         """Send a span's files and return its baseline, or None if the span must be sent by value.
 
         prepare_bounds() makes the target give new shards the span's bounds, and returns whether it will.
@@ -94,7 +94,7 @@ class Files(object):
             if was_sent and not was_completed and previous.files["rounds"]:
                 sent = previous.files  # resume with the next round
             elif self._are_unused(replicas, shards, was_sent):
-                no_files = {str(shard.id): {} for shard in shards}  # type: Dict[str, Any]
+                no_files = {str(shard.id): {} for shard in shards}  # type: dict[str, t.Any]
                 sent = {"source": version, "shards": no_files, "rounds": 0, "by_file": {}}
             else:
                 return None
@@ -106,7 +106,7 @@ class Files(object):
         return _baseline(span, version, sent)
 
     def _are_unused(self, replicas, shards, was_sent):
-        # type: (Replicas, List[Shard], bool) -> bool
+        # type: (Replicas, list[Shard], bool) -> bool
         """Return whether no replica has a file, apart from those of an earlier attempt if there was one."""
 
         def is_own(name):
@@ -120,7 +120,7 @@ class Files(object):
         return True
 
     def _send(self, span, source, shards, sent):
-        # type: (Span, Outline, List[Shard], Dict[str, Any]) -> None
+        # type: (Span, Outline, list[Shard], dict[str, t.Any]) -> None
         """Send the rounds that are not finished. Update sent, and save it after each."""
         self._job.state.save_baseline(span, _baseline(span, None, sent))
         bytes_done = 0
@@ -136,7 +136,7 @@ class Files(object):
         sent["values"], sent["is_exact"] = source.count(values_by_file)
 
     def _send_round(self, replicas, shards, pieces_by_shard, checksums_by_shard):
-        # type: (Replicas, List[Shard], List[List[Any]], Dict[str, Dict[str, List[int]]]) -> None
+        # type: (Replicas, list[Shard], list[list[t.Any]], dict[str, dict[str, list[int]]]) -> None
         """Restore the pieces of each shard. Add their checksums only when all shards have theirs."""
         added = {}
         for shard, pieces in zip(shards, pieces_by_shard):
@@ -151,7 +151,7 @@ class Files(object):
             checksums_by_shard[shard_id].update(checksums)
 
     def _rounds(self, span, source, shard_count, values_by_file):
-        # type: (Span, Outline, int, Dict[str, Any]) -> Iterator[List[List[Any]]]
+        # type: (Span, Outline, int, dict[str, t.Any]) -> t.Iterator[list[list[t.Any]]]
         """Yield the pieces of each round by shard, and fill values_by_file.
 
         All files are checked before the first round, and Damaged is raised if one is damaged.
@@ -175,7 +175,7 @@ class Files(object):
         yield cutter.take()
 
     def is_intact(self, span, sent):
-        # type: (Span, Dict[str, Any]) -> bool
+        # type: (Span, dict[str, t.Any]) -> bool
         """Return whether every replica has the files that were sent, and no others."""
         replicas = self.replicas(span)
         shards = replicas.shards(span)
@@ -183,7 +183,7 @@ class Files(object):
             return False
 
         def has_sent_files(replica):
-            # type: (Tuple[Shard, int]) -> bool
+            # type: (tuple[Shard, int]) -> bool
             shard, owner = replica
             return self._job.retried(replicas.has_exactly, shard, owner, sent["shards"][str(shard.id)])
 
@@ -201,7 +201,7 @@ class Files(object):
 
 
 def _serves(server, span, source):
-    # type: (Dict[str, Any], Span, Outline) -> bool
+    # type: (dict[str, t.Any], Span, Outline) -> bool
     no_deadline = float("inf")
     task = Task(path_text(span.paths[0]), {"bounds": (span.first, span.last)}, no_deadline, Throttle(0))
     unserved = Search(NodeApi(server), span.dirs, task, 0.0).run(Probes(source))
@@ -219,7 +219,7 @@ def _can_be_restored(source):
 
 
 def _went_to(sent, shards):
-    # type: (Dict[str, Any], List[Shard]) -> bool
+    # type: (dict[str, t.Any], list[Shard]) -> bool
     """Return whether the files were sent to these very shards."""
     if not shards:
         return False
@@ -228,6 +228,6 @@ def _went_to(sent, shards):
 
 
 def _baseline(span, version, sent):
-    # type: (Span, Optional[str], Dict[str, Any]) -> Baseline
+    # type: (Span, t.Optional[str], dict[str, t.Any]) -> Baseline
     """Return the baseline for a span's files. Its version is None until they are complete and verified."""
     return empty_baseline(TimeRange(span.first, span.last))._replace(version=version, files=sent)

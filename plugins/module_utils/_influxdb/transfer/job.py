@@ -12,12 +12,12 @@ import resource
 import time
 import traceback
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import path_text
 from ..._host.threads import thread_pool
 from ..._host.workers import Throttle
 from ..._http import connection
-from ..._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from ..api.query import retried
 from ..api.timestamps import BILLION
 from ..formats.shards import DIRECTORY_OPTIONS
@@ -55,7 +55,7 @@ PROGRESS = {
     "bytes_total": 0,
     "bytes_done": 0,
     "shard": None,
-}  # type: Dict[str, Any]
+}  # type: dict[str, t.Any]
 REPORT_INTERVAL = 1.0
 EXPIRY_MARGIN = 60
 """Values that expire within so many seconds are not compared: the target's clock may be ahead."""
@@ -78,7 +78,7 @@ class Job(object):
     """Whether it changes the target."""
 
     def __init__(self, params, state):
-        # type: (Dict[str, Any], State) -> None
+        # type: (dict[str, t.Any], State) -> None
         self.params = params
         self.state = state
         self.throttle = Throttle(params["bandwidth"])
@@ -103,25 +103,25 @@ class Job(object):
         self.readers = [Reader(server) for server in self.servers]
         self.finished = state.finished()
         self.record = self.empty_record()
-        self.due = []  # type: List[Span]
+        self.due = []  # type: list[Span]
         self._reported_at = time.time()
-        self._pool = None  # type: Any
+        self._pool = None  # type: t.Any
         self._bytes_before_span = 0
         self._span_bytes = 0
 
     @staticmethod
     def results():
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the module's results before any work."""
         raise NotImplementedError
 
     @classmethod
     def empty_record(cls):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         return dict(cls.results(), finished=False, error=None, reason=None, **PROGRESS)
 
     def plan(self, spans, due):
-        # type: (List[Span], List[Span]) -> None
+        # type: (list[Span], list[Span]) -> None
         """Set the spans to process. The others count as done."""
         self.due = due
         bytes_total = sum(span.bytes for span in spans)
@@ -213,12 +213,12 @@ class Job(object):
             raise FleetError(problem, remedy="run again", reason="interrupted")
 
     def retried(self, action, *arguments):
-        # type: (Callable[..., Any], *Any) -> Any
+        # type: (t.Callable[..., t.Any], *t.Any) -> t.Any
         """Return action(*arguments). Repeat it while the target is down or busy, for the seconds of patience."""
         return retried(lambda: action(*arguments), self.params["patience"], TRANSIENT)
 
     def parallel(self, action, arguments):
-        # type: (Callable[[Any], Any], List[Any]) -> List[Any]
+        # type: (t.Callable[[t.Any], t.Any], list[t.Any]) -> list[t.Any]
         """Return the action's result for each argument, using as many threads as there are data nodes."""
         return list(self._pool.map(action, arguments))
 
@@ -244,6 +244,6 @@ class Job(object):
         return TimeRange(max(selected.first, oldest), selected.last)
 
     def served(self, readers, place, selections):
-        # type: (List[Reader], Place, List[Tuple[bytes, int, int]]) -> List[Dict[bytes, Any]]
+        # type: (list[Reader], Place, list[tuple[bytes, int, int]]) -> list[dict[bytes, t.Any]]
         """Return Reader.digests() of each node. The nodes are queried in parallel."""
         return self.parallel(lambda reader: reader.digests(place, selections), readers)

@@ -16,7 +16,7 @@ __metaclass__ = type
 import collections
 import re
 
-from ..._typing import Any, Iterable, List, Optional, Sequence, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..formats import keys
 
 Value = collections.namedtuple("Value", ["series", "field", "time", "literal"])
@@ -37,7 +37,7 @@ class Unsigned(type(1 << 64)):  # type: ignore[misc]
 
 
 def literals(values):
-    # type: (Sequence[Any]) -> List[bytes]
+    # type: (t.Sequence[t.Any]) -> list[bytes]
     """Encode one or more values of the same type."""
     first = values[0]
     if isinstance(first, float):
@@ -52,7 +52,7 @@ def literals(values):
 
 
 def series_key(measurement, tags):
-    # type: (bytes, Iterable[Tuple[bytes, bytes]]) -> bytes
+    # type: (bytes, t.Iterable[tuple[bytes, bytes]]) -> bytes
     """Return the key under which both sides of a comparison know a series: sorted tags, without empty ones."""
     pairs = [_escape_tag(name) + b"=" + _escape_tag(value) for name, value in sorted(tags) if value]
     escaped_measurement = measurement.replace(b",", b"\\,").replace(b" ", b"\\ ")
@@ -75,12 +75,12 @@ def line(value):
 
 
 def lines(series, times, fields):
-    # type: (bytes, Sequence[int], Sequence[Tuple[bytes, List[bytes]]]) -> bytes
+    # type: (bytes, t.Sequence[int], t.Sequence[tuple[bytes, list[bytes]]]) -> bytes
     """Return one line per timestamp. fields: the name and the literals of each."""
     # The lines are formatted from one template, in which a percent sign of a name must be doubled.
     assignments = b",".join(_escape_field(name).replace(b"%", b"%%") + b"=%s" for name, _literals in fields)
     template = series.replace(b"%", b"%%") + b" " + assignments + b" %d\n"
-    columns = [column for _name, column in fields]  # type: List[Any]
+    columns = [column for _name, column in fields]  # type: list[t.Any]
     columns.append(times)
     return b"".join([template % row for row in zip(*columns)])
 
@@ -109,7 +109,7 @@ def is_plain(name):
 
 
 def line_end(text):
-    # type: (bytes) -> Optional[int]
+    # type: (bytes) -> t.Optional[int]
     """Return the offset at which the server ends the first line; None if it would continue into a following line.
 
     The server splits lines by other escape rules than it parses them with, so a valid line can be cut short or swallow

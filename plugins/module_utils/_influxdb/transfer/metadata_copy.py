@@ -21,8 +21,8 @@ import time
 
 from ansible.module_utils.common.text.converters import container_to_text, to_native, to_text
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list
-from ..._typing import Any, Callable, Dict, Iterable, List, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import POLICY_WRITE_LIMITS
 from ..api.metadata import INTERNAL, WRITE_LIMITS, read_metadata, version_tuple
 from ..api.query import literal, quote
@@ -30,7 +30,7 @@ from ..api.rounding import rounding
 from ..metastore.completeness import nanoseconds
 from .statements import same_query
 
-Found = Dict[str, Any]
+Found = t.Dict[str, t.Any]
 
 PLACEHOLDER = u"dbfleet_placeholder"
 """Every new database gets a default retention policy. Dropping that one is the only way to have none."""
@@ -44,7 +44,7 @@ Step = collections.namedtuple("Step", ["description", "statement"])
 
 
 def copy_metadata(params, client, check_mode, sleep=time.sleep):
-    # type: (Found, Any, bool, Callable[[float], Any]) -> Found
+    # type: (Found, t.Any, bool, t.Callable[[float], t.Any]) -> Found
     """Return the result of influxdb_metadata."""
     # Python 2.7 passes bytes, which do not compare equal to the server's text.
     wanted = container_to_text(params["metadata"])
@@ -76,7 +76,7 @@ def copy_metadata(params, client, check_mode, sleep=time.sleep):
 
 
 def _require_stored(executed, plan_again, client, sleep):
-    # type: (Plan, Callable[[], Plan], Any, Callable[[float], Any]) -> None
+    # type: (Plan, t.Callable[[], Plan], t.Any, t.Callable[[float], t.Any]) -> None
     """Fail unless the target now has what the executed plan was to create."""
     remaining = plan_again()
     for pause in PAUSES:
@@ -101,7 +101,7 @@ def _require_stored(executed, plan_again, client, sleep):
 
 
 def _mismatches(executed, remaining):
-    # type: (Plan, Plan) -> List[str]
+    # type: (Plan, Plan) -> list[str]
     """Return the steps that are still due after a plan was executed, and the differences that are new."""
     missing = [u"{0} is missing".format(step.description) for step in remaining.steps]
     new_differences = [sentence for sentence in remaining.different if sentence not in executed.different]
@@ -109,7 +109,7 @@ def _mismatches(executed, remaining):
 
 
 def require_logins(made, params, connect):
-    # type: (List[str], Found, Callable[[Found], Any]) -> None
+    # type: (list[str], Found, t.Callable[[Found], t.Any]) -> None
     """Fail unless the target takes the password of each user that was created. made: from copy_metadata's result."""
     refused = []
     for name, password in sorted(params["passwords"].items()):
@@ -124,12 +124,12 @@ def require_logins(made, params, connect):
 
 
 def _native(texts):
-    # type: (Iterable[str]) -> List[str]
+    # type: (t.Iterable[str]) -> list[str]
     return [to_native(text) for text in texts]
 
 
 def _plan(wanted, existing, passwords, params, client):
-    # type: (Found, Found, Dict[str, str], Found, Any) -> Plan
+    # type: (Found, Found, dict[str, str], Found, t.Any) -> Plan
     """Return the plan that gives a target with the existing metadata the wanted metadata."""
     plan = Plan(existing, params["replication"], passwords)
     for database in wanted["databases"]:
@@ -148,7 +148,7 @@ def _plan(wanted, existing, passwords, params, client):
 
 
 def unconfirmed(namesakes, params, connect):
-    # type: (Found, Found, Callable[[Found], Any]) -> Found
+    # type: (Found, Found, t.Callable[[Found], t.Any]) -> Found
     """Return the namesakes that may be other people: all but those whose given password the target takes."""
     logins = {}
     for name, password in params["passwords"].items():
@@ -162,7 +162,7 @@ def unconfirmed(namesakes, params, connect):
 
 
 def _write_limits(database):
-    # type: (Found) -> List[Tuple[Found, str]]
+    # type: (Found) -> list[tuple[Found, str]]
     """Return the policy and the key of each write limit that is set."""
     limits = []
     for policy in database["retention_policies"]:
@@ -171,7 +171,7 @@ def _write_limits(database):
 
 
 def _default_policy(policies):
-    # type: (Iterable[Found]) -> str
+    # type: (t.Iterable[Found]) -> str
     """Return the name of the default retention policy, or an empty string."""
     for policy in policies:
         if policy["default"]:
@@ -197,15 +197,15 @@ class Plan(object):
     """
 
     def __init__(self, existing, replication, passwords):
-        # type: (Found, int, Dict[str, str]) -> None
+        # type: (Found, int, dict[str, str]) -> None
         """existing: the target's metadata; replication: the replication factor, 0 for the source's."""
-        self.steps = []  # type: List[Step]
-        self.different = []  # type: List[str]
-        self.incompatible = {}  # type: Dict[str, str]
-        self.without_password = []  # type: List[str]
-        self.namesakes = {}  # type: Dict[str, List[str]]
-        self.created_queries = set()  # type: Set[Tuple[str, str]]
-        self.altered_queries = set()  # type: Set[Tuple[str, str]]
+        self.steps = []  # type: list[Step]
+        self.different = []  # type: list[str]
+        self.incompatible = {}  # type: dict[str, str]
+        self.without_password = []  # type: list[str]
+        self.namesakes = {}  # type: dict[str, list[str]]
+        self.created_queries = set()  # type: set[tuple[str, str]]
+        self.altered_queries = set()  # type: set[tuple[str, str]]
         self._databases = {database["name"]: database for database in existing["databases"]}
         self._users = {user["name"]: user for user in existing["users"]}
         self._replication = replication
@@ -237,7 +237,7 @@ class Plan(object):
                 self._create_policy(name, policy)
 
     def _create_database(self, name, policies):
-        # type: (str, List[Found]) -> None
+        # type: (str, list[Found]) -> None
         description = u"database {0}".format(name)
         create = u"CREATE DATABASE " + quote(name)
         defaults = [policy for policy in policies if policy["default"]]
@@ -331,7 +331,7 @@ class Plan(object):
         return 0
 
     def add_continuous_queries(self, wanted, client):
-        # type: (Found, Any) -> None
+        # type: (Found, t.Any) -> None
         """Plan the continuous queries of a database, except those that the target cannot parse or would round."""
         database = wanted["name"]
         existing = {}
@@ -356,7 +356,7 @@ class Plan(object):
                 self.created_queries.add((database, name))
 
     def add_user(self, wanted, databases):
-        # type: (Found, Set[str]) -> None
+        # type: (Found, set[str]) -> None
         """Plan a user, with its grants on these databases."""
         name = wanted["name"]
         if name in self._users:
@@ -378,7 +378,7 @@ class Plan(object):
             self.without_password.append(name)
 
     def _grant(self, user, existing_grants, databases):
-        # type: (Found, Dict[str, str], Set[str]) -> List[str]
+        # type: (Found, dict[str, str], set[str]) -> list[str]
         """Plan a user's grants where it has no privilege yet, and return them. Report any other difference."""
         name = user["name"]
         gained = []

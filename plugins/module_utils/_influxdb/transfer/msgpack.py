@@ -13,7 +13,7 @@ __metaclass__ = type
 
 import struct
 
-from ..._typing import Any, Callable, Iterator, List  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 READ_SIZE = 1 << 16
 LONGEST_NUMBER = 9
@@ -62,14 +62,14 @@ class Decoder(object):
     """Iterates over the documents of a stream. Strings are bytes. Raises ValueError for bad or truncated input."""
 
     def __init__(self, read):
-        # type: (Callable[[int], bytes]) -> None
+        # type: (t.Callable[[int], bytes]) -> None
         self._read = read
         self._data = b""
         self._codes = bytearray()  # the same bytes, which index as numbers on Python 2.7 too
         self._offset = 0
 
     def __iter__(self):
-        # type: () -> Iterator[Any]
+        # type: () -> t.Iterator[t.Any]
         try:
             while self._fill(1):
                 yield self._items(1)[0]
@@ -89,9 +89,9 @@ class Decoder(object):
         return True
 
     def _items(self, count):
-        # type: (int) -> List[Any]
+        # type: (int) -> list[t.Any]
         """Decode consecutive items. This loop runs for every value, so the common types are inline."""
-        items = []  # type: List[Any]
+        items = []  # type: list[t.Any]
         data = self._data
         codes = self._codes
         offset = self._offset
@@ -129,7 +129,7 @@ class Decoder(object):
         return items
 
     def _item(self):
-        # type: () -> Any
+        # type: () -> t.Any
         """Decode one item of any type."""
         self._fill(LONGEST_NUMBER)
         code = self._codes[self._offset]
@@ -152,13 +152,13 @@ class Decoder(object):
         return CONSTANTS[code]
 
     def _number(self, layout):
-        # type: (struct.Struct) -> Any
+        # type: (struct.Struct) -> t.Any
         (number,) = layout.unpack_from(self._data, self._offset)
         self._offset += layout.size
         return number
 
     def _sized(self, kind, length):
-        # type: (int, int) -> Any
+        # type: (int, int) -> t.Any
         """Decode the content of an array, a map or a string."""
         if kind == ARRAY:
             return self._items(length)

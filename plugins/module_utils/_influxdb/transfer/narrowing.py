@@ -27,7 +27,7 @@ import operator
 import struct
 import zlib
 
-from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Sequence, Set, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..formats import keys
 from ..formats.sorting import Sorter
 from . import line_protocol
@@ -55,7 +55,7 @@ FASTEST_COMPRESSION = 1
 
 
 def unequal(stored, served):
-    # type: (Dict[bytes, Any], List[Dict[bytes, Any]]) -> Dict[bytes, int]
+    # type: (dict[bytes, t.Any], list[dict[bytes, t.Any]]) -> dict[bytes, int]
     """Return the measurements whose digest differs on any node, each with its largest number of values on any side.
 
     A node's digest is None where it rejected the query. That counts as different.
@@ -73,7 +73,7 @@ def unequal(stored, served):
 
 
 def mismatches(content, readers, place, times, sizes, refused=tuple):
-    # type: (Any, List[Any], Any, Tuple[int, int], Dict[bytes, int], Callable[[], Iterable[Any]]) -> Iterator[Mismatch]
+    # type: (t.Any, list[t.Any], t.Any, tuple[int, int], dict[bytes, int], t.Callable[[], t.Iterable[t.Any]]) -> t.Iterator[Mismatch]
     """Yield each value on which the source and any node disagree.
 
     sizes: the result of unequal(). refused(): returns the values that the target has rejected; by default none.
@@ -95,7 +95,7 @@ def mismatches(content, readers, place, times, sizes, refused=tuple):
 
 
 def _slices(times, count):
-    # type: (Tuple[int, int], int) -> List[Tuple[int, int]]
+    # type: (tuple[int, int], int) -> list[tuple[int, int]]
     """Divide a time range into at most so many even ones. All bounds are inclusive."""
     first, last = times
     length = last + 1 - first
@@ -104,11 +104,11 @@ def _slices(times, count):
 
 
 def _compare(series, field, sides, readers):
-    # type: (bytes, bytes, List[Dict[int, bytes]], List[Any]) -> Iterator[Mismatch]
+    # type: (bytes, bytes, list[dict[int, bytes]], list[t.Any]) -> t.Iterator[Mismatch]
     """Yield the mismatches in one window of a field, in time order. sides: the literals of each, by timestamp."""
     source = sides[SOURCE]
     nodes = sides[FIRST_NODE:]
-    times = set()  # type: Set[int]
+    times = set()  # type: set[int]
     for node in nodes:
         if node != source:
             unshared_points = set(node.items()) ^ set(source.items())
@@ -125,7 +125,7 @@ def _compare(series, field, sides, readers):
 
 
 def _as_stored(served, stored, is_typed):
-    # type: (Optional[bytes], Optional[bytes], bool) -> Optional[bytes]
+    # type: (t.Optional[bytes], t.Optional[bytes], bool) -> t.Optional[bytes]
     """Return the served literal, or the stored one if they differ only in a type that the response has dropped."""
     if not stored or not served or not served.endswith(b"i"):
         return served
@@ -152,24 +152,24 @@ class _Spool(object):
         self._sorter.close()
 
     def add_chunks(self, side, chunks):
-        # type: (int, Iterable[Any]) -> None
+        # type: (int, t.Iterable[t.Any]) -> None
         for chunk in chunks:
             self.add(side, chunk.series, chunk.field, chunk.times, line_protocol.literals(chunk.values))
 
     def add(self, side, series, field, times, literals):
-        # type: (int, bytes, bytes, Sequence[int], List[bytes]) -> None
+        # type: (int, bytes, bytes, t.Sequence[int], list[bytes]) -> None
         names = b"%d %s%d %s" % (len(series), series, len(field), field)
         position = POSITION.pack(times[0] + TIME_OFFSET, next(self._serial))
         chunk = marshal.dumps((series, field, side, list(times), literals))
         self._sorter.add(names + position, zlib.compress(chunk, FASTEST_COMPRESSION))
 
     def windows(self):
-        # type: () -> Iterator[Tuple[bytes, bytes, List[Dict[int, bytes]]]]
+        # type: () -> t.Iterator[tuple[bytes, bytes, list[dict[int, bytes]]]]
         """Yield series, field and each side's literals by timestamp. A long field comes in several windows of time."""
         chunks = (marshal.loads(zlib.decompress(data)) for _key, data in self._sorter.items())
         series_and_field = operator.itemgetter(0, 1)
         for (series, field), field_chunks in itertools.groupby(chunks, series_and_field):
-            sides = [{} for _side in range(self._side_count)]  # type: List[Dict[int, bytes]]
+            sides = [{} for _side in range(self._side_count)]  # type: list[dict[int, bytes]]
             for _series, _field, side, times, literals in field_chunks:
                 if len(sides[side]) >= VALUES_IN_MEMORY:
                     # What precedes the start of a chunk is complete on all sides.
@@ -179,6 +179,6 @@ class _Spool(object):
 
 
 def _take_before(points, end):
-    # type: (Dict[int, bytes], int) -> Dict[int, bytes]
+    # type: (dict[int, bytes], int) -> dict[int, bytes]
     """Remove the points before a timestamp, and return them."""
     return {time: points.pop(time) for time in list(points) if time < end}

@@ -19,11 +19,11 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._http import connection
 from ..._http.client import HttpClient
 from ..._stdlib import urlencode
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 from ..._version_rules.influxdb import ONLINE_RESTORE
 from ..api import live, query
 from ..cluster.hinted_handoff import SHORT_PAUSE, wait_until_drained
@@ -49,7 +49,7 @@ class Nodes(object):
     """The data nodes of a cluster, or one server."""
 
     def __init__(self, servers, patience, clock, sleep, first=0):
-        # type: (List[Dict[str, Any]], float, Callable[[], float], Callable[[float], Any], int) -> None
+        # type: (list[dict[str, t.Any]], float, t.Callable[[], float], t.Callable[[float], t.Any], int) -> None
         """patience: seconds to retry a request. first: the index of the first node to use."""
         self._clients = [HttpClient(server, query.SERVER) for server in servers]
         self._current = first % len(servers)
@@ -71,14 +71,14 @@ class Nodes(object):
             client.close()
 
     def query(self, text, database=""):
-        # type: (str, str) -> List[Any]
+        # type: (str, str) -> list[t.Any]
         """Return the rows from the first node that responds."""
         return self._query(text, "GET", _query_path(text, database))
 
     def diagnostics(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the columns of all sections of SHOW DIAGNOSTICS."""
-        columns = {}  # type: Dict[str, Any]
+        columns = {}  # type: dict[str, t.Any]
         for row in self.query("SHOW DIAGNOSTICS"):
             columns.update(row)
         return columns
@@ -88,12 +88,12 @@ class Nodes(object):
         self._query(text, "POST", "/query", query.encode_form({"q": text}), query.FORM)
 
     def _query(self, text, *request):
-        # type: (str, Any) -> List[Any]
+        # type: (str, t.Any) -> list[t.Any]
         """Send the request for a statement, and return its rows."""
         live.admit(text)
 
         def attempt():
-            # type: () -> List[Any]
+            # type: () -> list[t.Any]
             return _rows(text, self.send(*request))
 
         try:
@@ -104,7 +104,7 @@ class Nodes(object):
             raise FleetError(message, "a result", "see its log", reason="server")
 
     def failures(self):
-        # type: () -> Dict[str, int]
+        # type: () -> dict[str, int]
         """Return the number of failed remote writes by node URL, or {} if any node does not respond."""
         failures = {}
         for client in self._clients:
@@ -121,12 +121,12 @@ class Nodes(object):
 
         Return whether it had to wait.
         """
-        polls = []  # type: List[Dict[str, Any]]
+        polls = []  # type: list[dict[str, t.Any]]
         wait_until_drained(self._queue_status, self._patience, self._clock, self._sleep, polls.append, SHORT_PAUSE)
         return bool(polls)
 
     def _queue_status(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         queued = self._queued_bytes()
         return {"drained": not queued, "bytes": queued}
 
@@ -157,17 +157,17 @@ class Nodes(object):
         self._current = (self._current + 1) % len(self._clients)
 
     def send(self, method, path, data=None, headers=None):
-        # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Any
+        # type: (str, str, t.Optional[bytes], t.Optional[dict[str, str]]) -> t.Any
         """Return the response of the first node that is neither down nor busy."""
 
         def attempt():
-            # type: () -> Any
+            # type: () -> t.Any
             return self._fail_over(method, path, data, headers)
 
         return query.retried(attempt, self._patience, TRANSIENT, self._clock, self._sleep)
 
     def _fail_over(self, *request):
-        # type: (Any) -> Any
+        # type: (t.Any) -> t.Any
         """Try each node at most once, as long as those before it were down."""
         for _attempt in range(len(self._clients) - 1):
             try:
@@ -178,7 +178,7 @@ class Nodes(object):
         return self._send_to_current(*request)
 
     def _send_to_current(self, method, path, data, headers):
-        # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Any
+        # type: (str, str, t.Optional[bytes], t.Optional[dict[str, str]]) -> t.Any
         """Return the current node's response. If it is down or busy, switch to the next node and raise."""
         client = self._clients[self._current]
         try:
@@ -206,20 +206,20 @@ class NodeApi(query.QueryReader):
     """Queries one data node for the verification of files, and for its index."""
 
     def __init__(self, server):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         super(NodeApi, self).__init__(server["timeout"])
         self._client = HttpClient(server, query.SERVER)
         self.version = list(ONLINE_RESTORE.at)  # a target that takes files has at least this
 
     def ping(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the version that the node reports."""
         with contextlib.closing(self._client):
             reply = self._client.send("GET", "/ping")
         return {"version": reply.headers.getheader("X-Influxdb-Version") or ""}
 
     def _response(self, params):
-        # type: (Dict[str, str]) -> Iterator[bytes]
+        # type: (dict[str, str]) -> t.Iterator[bytes]
         with contextlib.closing(self._client):
             with self._client.stream("POST", "/query", query.encode_form(params), query.FORM) as response:
                 # pylint: disable-next=unknown-option-value,use-yield-from
@@ -228,7 +228,7 @@ class NodeApi(query.QueryReader):
 
 
 def write_path(place, consistency):
-    # type: (Any, str) -> str
+    # type: (t.Any, str) -> str
     """Return the path and query string of a write to a database and policy."""
     parameters = [
         ("db", to_bytes(place.database)),
@@ -246,14 +246,14 @@ def _query_path(text, database=""):
 
 
 def _query_one_node(client, text):
-    # type: (HttpClient, str) -> List[Any]
+    # type: (HttpClient, str) -> list[t.Any]
     """Return the rows of a query, without failover or retry."""
     live.admit(text)
     return _rows(text, client.send("GET", _query_path(text)))
 
 
 def _rows(text, reply):
-    # type: (str, Any) -> List[Any]
+    # type: (str, t.Any) -> list[t.Any]
     if not reply.text.strip():
         raise query.QueryFailed("an empty response that cannot be understood", text)
     return list(query.rows_of(query.parse_series([to_bytes(reply.text)], text)))

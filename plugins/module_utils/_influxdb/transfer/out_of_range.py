@@ -20,9 +20,9 @@ import bisect
 import contextlib
 from itertools import chain
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import path_text, unless_removed
-from ..._typing import Any, Dict, Iterable, List, Set  # noqa: F401
 from ..formats import column, index, tsm_file, wal
 from ..formats.errors import Damaged
 from ..formats.shard import ATTEMPTS, storage_files
@@ -36,14 +36,14 @@ class OutOfRangeScanner(object):
     """
 
     def __init__(self, known, may_read):
-        # type: (Dict[str, List[int]], bool) -> None
+        # type: (dict[str, list[int]], bool) -> None
         """known: the files of an earlier scanner. Without may_read, any other file counts as having no such value."""
-        self.files = {}  # type: Dict[str, List[int]]
+        self.files = {}  # type: dict[str, list[int]]
         self._known = dict(known)
         self._may_read = may_read
 
     def times(self, dirs, shard_path, shard):
-        # type: (Dict[str, str], str, Extent) -> List[int]
+        # type: (dict[str, str], str, Extent) -> list[int]
         """Return the first and the last out-of-range timestamp of each of a shard's files in each hour, sorted."""
         for _attempt in range(ATTEMPTS):
             # A listing during a compaction may lack both the old and the new file, so two listings must agree.
@@ -52,7 +52,7 @@ class OutOfRangeScanner(object):
             if set(listing) != set(second_listing):
                 continue
             with unless_removed():
-                times = set()  # type: Set[int]
+                times = set()  # type: set[int]
                 for path, stat in listing.items():
                     times.update(self._times_of_file(path, stat, shard))
                 return sorted(times)
@@ -60,7 +60,7 @@ class OutOfRangeScanner(object):
         raise FleetError(message, remedy="run again", reason="source")
 
     def _times_of_file(self, path, stat, shard):
-        # type: (str, Any, Extent) -> List[int]
+        # type: (str, t.Any, Extent) -> list[int]
         key = "{0.id} {0.first} {0.last} {1.st_ino} {1.st_size} {1.st_mtime!r}".format(shard, stat)
         if key not in self._known:
             if not self._may_read:
@@ -77,10 +77,10 @@ class _FileScan(object):
         # type: (Extent) -> None
         self._first = shard.first
         self._last = shard.last
-        self._bounds_by_hour = {}  # type: Dict[int, List[int]]
+        self._bounds_by_hour = {}  # type: dict[int, list[int]]
 
     def read(self, path):
-        # type: (str) -> List[int]
+        # type: (str) -> list[int]
         """Return the first and the last out-of-range timestamp of each hour, sorted."""
         try:
             if path.endswith(wal.SUFFIX):
@@ -118,7 +118,7 @@ class _FileScan(object):
                 self._add(times)
 
     def _add(self, times):
-        # type: (Iterable[int]) -> None
+        # type: (t.Iterable[int]) -> None
         for time in times:
             if self._first <= time <= self._last:
                 continue
@@ -128,7 +128,7 @@ class _FileScan(object):
 
 
 def may_be_between(times, first, last):
-    # type: (List[int], int, int) -> bool
+    # type: (list[int], int, int) -> bool
     """Return whether a result of OutOfRangeScanner.times() allows for a value from first to last, both inclusive."""
     position = bisect.bisect_left(times, first)
     if position == len(times):

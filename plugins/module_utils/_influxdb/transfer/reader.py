@@ -23,10 +23,10 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._http.client import HttpClient
 from ..._release import is_open_cluster
-from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..api import live, query
 from ..api.query import UNQUOTABLE, QueryFailed, halves, quote
 from ..api.selection import SERIES_LIMIT, Selection, thinned
@@ -48,14 +48,14 @@ class Reader(object):
     """
 
     def __init__(self, server):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         self._http = HttpClient(server, query.SERVER)
         self._server = server
         self._splitter = Splitter(NodeApi(server))
         self._patience = server["patience"]
-        self._measurements = {}  # type: Dict[str, Set[bytes]]
-        self._series_limit = None  # type: Optional[int]  # until it is first needed
-        self._series_counts = {}  # type: Dict[Tuple[str, str], int]
+        self._measurements = {}  # type: dict[str, set[bytes]]
+        self._series_limit = None  # type: t.Optional[int]  # until it is first needed
+        self._series_counts = {}  # type: dict[tuple[str, str], int]
         _scheme, _separator, self.name = self._http.url.partition("://")
         self.is_typed = True
 
@@ -72,25 +72,25 @@ class Reader(object):
             return False
 
     def measurements(self, database):
-        # type: (str) -> Set[bytes]
+        # type: (str) -> set[bytes]
         """Return the measurements of a database, as they were at the first call."""
         if database not in self._measurements:
             self._measurements[database] = self._show(database, u"SHOW MEASUREMENTS")
         return self._measurements[database]
 
     def digests(self, place, selections):
-        # type: (Any, List[Tuple[bytes, int, int]]) -> Dict[bytes, Any]
+        # type: (t.Any, list[tuple[bytes, int, int]]) -> dict[bytes, t.Any]
         """Return the digest of each selected measurement; None where the server rejects the query."""
-        rejected = set()  # type: Set[bytes]
+        rejected = set()  # type: set[bytes]
 
         def read(request):
-            # type: (List[Selection]) -> Dict[bytes, Any]
+            # type: (list[Selection]) -> dict[bytes, t.Any]
             served = self._retried(lambda: digests.of(self._chunks(request)))
             names = [selection.measurement for selection in request]
             return {name: served.get(name, digests.EMPTY) for name in names}
 
         def split(request, _failure):
-            # type: (List[Selection], QueryFailed) -> List[List[Selection]]
+            # type: (list[Selection], QueryFailed) -> list[list[Selection]]
             if len(request) == 1:
                 rejected.add(request[0].measurement)
             return halves(request)
@@ -102,20 +102,20 @@ class Reader(object):
         return {name: None if name in rejected else digest for name, digest in totals.items()}
 
     def read(self, place, selections, consume):
-        # type: (Any, List[Tuple[bytes, int, int]], Callable[[Iterable[Chunk]], None]) -> None
+        # type: (t.Any, list[tuple[bytes, int, int]], t.Callable[[t.Iterable[Chunk]], None]) -> None
         """Pass every selected value to consume at least once, in smaller queries if the server rejects a large one."""
 
         def read(request):
-            # type: (List[Selection]) -> None
+            # type: (list[Selection]) -> None
             self._retried(lambda: consume(self._chunks(request)))
 
         for _result in query.read_in_parts(self._requests(place, selections), read, self._split):
             pass  # iterating sends the queries
 
     def _requests(self, place, selections):
-        # type: (Any, List[Tuple[bytes, int, int]]) -> List[List[Selection]]
+        # type: (t.Any, list[tuple[bytes, int, int]]) -> list[list[Selection]]
         """Return the parts of a caller's selections in groups, one for each request. The server runs one at a time."""
-        parts = []  # type: List[Selection]
+        parts = []  # type: list[Selection]
         for name, first, last in selections:
             whole = Selection.of(place, name, first, last + 1)
             parts += self._retried(functools.partial(self._splitter.parts, whole))
@@ -123,7 +123,7 @@ class Reader(object):
         return [parts[start : start + STATEMENTS_PER_REQUEST] for start in starts]
 
     def _split(self, request, failure):
-        # type: (List[Selection], QueryFailed) -> List[List[Selection]]
+        # type: (list[Selection], QueryFailed) -> list[list[Selection]]
         """Return smaller requests for a rejected one: with fewer statements, or else with fewer series or less time."""
         if len(request) > 1:
             return halves(request)
@@ -139,33 +139,33 @@ class Reader(object):
         return [[part] for part in smaller]
 
     def _series_keys(self, selection):
-        # type: (Selection) -> List[str]
+        # type: (Selection) -> list[str]
         """Return an evenly spaced sample of the keys of a selection's series."""
 
         def sample():
-            # type: () -> List[bytes]
+            # type: () -> list[bytes]
             kept, _weight = thinned(self._last_column(selection.database, _show_series(selection)))
             return kept
 
         return [key.decode("utf-8", "replace") for key in self._retried(sample)]
 
     def _show(self, database, statement):
-        # type: (str, str) -> Set[bytes]
+        # type: (str, str) -> set[bytes]
         """Return the names that a SHOW statement lists."""
         return self._retried(lambda: set(self._last_column(database, statement)))
 
     def _last_column(self, database, statement):
-        # type: (str, str) -> Iterator[bytes]
+        # type: (str, str) -> t.Iterator[bytes]
         for _number, table in self._tables(database, [statement]):
             for row in table.get(b"values") or ():
                 yield row[-1]
 
     def _retried(self, action):
-        # type: (Callable[[], Any]) -> Any
+        # type: (t.Callable[[], t.Any]) -> t.Any
         """Return the result of an action. Repeat it while the node is down or busy, for the seconds of patience."""
 
         def attempt():
-            # type: () -> Any
+            # type: () -> t.Any
             try:
                 return action()
             except FleetError:
@@ -201,7 +201,7 @@ class Reader(object):
         return int(diagnostics.get(SERIES_LIMIT, UNLIMITED))
 
     def _chunks(self, selections):
-        # type: (List[Selection]) -> Iterator[Chunk]
+        # type: (list[Selection]) -> t.Iterator[Chunk]
         """Query some selections of one database in one request, and yield their values."""
         for selection in selections:
             self._enforce_series_limit(selection)
@@ -224,7 +224,7 @@ class Reader(object):
                     yield Chunk(measurement, series, field, own_times, own_values)
 
     def _tables(self, database, statements):
-        # type: (str, List[str]) -> Iterator[Tuple[int, Dict[bytes, Any]]]
+        # type: (str, list[str]) -> t.Iterator[tuple[int, dict[bytes, t.Any]]]
         """Yield each series of a response, or part of one, with the index of its statement."""
         text = u";".join(statements)
         live.admit(text)
@@ -243,7 +243,7 @@ class Reader(object):
             raise QueryFailed("the response is incomplete")
 
     def _results(self, response):
-        # type: (Any) -> Iterator[Dict[bytes, Any]]
+        # type: (t.Any) -> t.Iterator[dict[bytes, t.Any]]
         """Yield the results in a response of either format. Raises QueryFailed for an error, or for malformed data."""
         body = query.body_of(response, self._http.url)
         is_msgpack = response.getheader("Content-Type") == MSGPACK
@@ -251,7 +251,7 @@ class Reader(object):
             self.is_typed = is_msgpack
         try:
             if is_msgpack:
-                documents = msgpack.Decoder(response.read)  # type: Iterable[Any]
+                documents = msgpack.Decoder(response.read)  # type: t.Iterable[t.Any]
             else:
                 documents = (_from_json(document) for document in query.documents(body))
             for document in documents:
@@ -288,7 +288,7 @@ def _measurement(name):
 
 
 def _from_json(value):
-    # type: (Any) -> Any
+    # type: (t.Any) -> t.Any
     """Convert to the shape that the MessagePack decoder produces."""
     if isinstance(value, list):
         return [_from_json(element) for element in value]
@@ -303,7 +303,7 @@ def _from_json(value):
 
 
 def _with_one_type(column):
-    # type: (Sequence[Any]) -> Sequence[Any]
+    # type: (t.Sequence[t.Any]) -> t.Sequence[t.Any]
     """Make all numbers of a column floats if any is one. JSON writes a whole float like an integer."""
     if not any(isinstance(value, float) for value in column):
         return column

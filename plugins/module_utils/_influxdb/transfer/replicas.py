@@ -22,10 +22,10 @@ import zlib
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
 from ..._host.store import native
 from ..._release import is_open_cluster
-from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb import ONLINE_RESTORE
 from ..api.metadata import read_shards, version_tuple
 from ..api.timestamps import parse_time
@@ -53,12 +53,12 @@ class Replicas(object):
     """obstacle: why the target takes no files; empty if it does."""
 
     def __init__(self, params, nodes, database, count_bytes, has_database=True):
-        # type: (Dict[str, Any], Nodes, str, Callable[[int], None], bool) -> None
+        # type: (dict[str, t.Any], Nodes, str, t.Callable[[int], None], bool) -> None
         """count_bytes is called for all that is sent or read. Without the database, only the connection is tested."""
         self._has_database = has_database
         self._nodes = nodes
         self._count_bytes = count_bytes
-        self._endpoints = {}  # type: Dict[int, Endpoint]
+        self._endpoints = {}  # type: dict[int, Endpoint]
         self.obstacle = ""
         try:
             for node_id, (host, port) in self._addresses(params).items():
@@ -67,7 +67,7 @@ class Replicas(object):
             self.obstacle = problem_of(error)
 
     def _addresses(self, params):
-        # type: (Dict[str, Any]) -> Dict[int, Tuple[str, Any]]
+        # type: (dict[str, t.Any]) -> dict[int, tuple[str, t.Any]]
         """Return the host and port of each node's backup service, by node id."""
         version = self._nodes.diagnostics().get("Version", "")
         if is_open_cluster(version):
@@ -83,7 +83,7 @@ class Replicas(object):
         raise FleetError("The target is neither InfluxDB Cluster nor one server from 1.5 on with backup_port")
 
     def _connect(self, target, database):
-        # type: (Dict[str, Any], str) -> Endpoint
+        # type: (dict[str, t.Any], str) -> Endpoint
         """Find out whether a node's backup service responds, and whether it uses TLS."""
         address = "{host}:{port}".format(**target)
         # The cluster port has its own TLS setting. If the API uses HTTPS, only TLS will do.
@@ -105,7 +105,7 @@ class Replicas(object):
         raise FleetError("{0} cannot be used{1}: {2}".format(address, with_tls, problems[0]))
 
     def shards(self, span):
-        # type: (Span) -> Optional[List[Shard]]
+        # type: (Span) -> t.Optional[list[Shard]]
         """Return the target's shards for a span, in the order of the cluster's hash; [] if there are none yet.
 
         Return None if the span cannot get files: there is an obstacle, its shards are not one shard group with
@@ -131,14 +131,14 @@ class Replicas(object):
         return shards
 
     def _owners(self, row):
-        # type: (Dict[str, Any]) -> List[int]
+        # type: (dict[str, t.Any]) -> list[int]
         """Return the owners in a row of SHOW SHARDS."""
         if SINGLE_SERVER in self._endpoints:
             return [SINGLE_SERVER]
         return [int(owner) for owner in row["owners"].split(",") if owner]
 
     def create(self, span):
-        # type: (Span) -> Optional[List[Shard]]
+        # type: (Span) -> t.Optional[list[Shard]]
         """Make each owner create its shard for a span, and return the shards. None if one does not in time."""
         self._write_rejected(span, b"dbfleet,time=0")
         deadline = time.time() + CREATION_SECONDS
@@ -170,7 +170,7 @@ class Replicas(object):
         return True
 
     def has_only(self, shard, owner, is_own):
-        # type: (Shard, int, Callable[[str], bool]) -> bool
+        # type: (Shard, int, t.Callable[[str], bool]) -> bool
         """Return whether is_own holds for the name of each file of a replica. False if it cannot be backed up."""
         with self._files(shard, owner) as files:
             try:
@@ -179,7 +179,7 @@ class Replicas(object):
                 return False
 
     def has_exactly(self, shard, owner, expected):
-        # type: (Shard, int, Dict[str, List[int]]) -> bool
+        # type: (Shard, int, dict[str, list[int]]) -> bool
         """Read a replica back, and return whether it has just the expected files, with their size and CRC-32."""
         checksums = {}
         with self._files(shard, owner) as files:
@@ -193,12 +193,12 @@ class Replicas(object):
         return checksums == expected
 
     def send(self, shard, named_pieces):
-        # type: (Shard, List[Tuple[str, pieces.Piece]]) -> Dict[str, List[int]]
+        # type: (Shard, list[tuple[str, pieces.Piece]]) -> dict[str, list[int]]
         """Restore pieces on all owners at once. Return the size and CRC-32 of each, by name."""
         return self._open_and_send(shard, named_pieces, shard.owners, [])
 
     def _open_and_send(self, shard, named_pieces, owners, channels):
-        # type: (Shard, List[Tuple[str, pieces.Piece]], List[int], List[Tuple[int, Any]]) -> Dict[str, List[int]]
+        # type: (Shard, list[tuple[str, pieces.Piece]], list[int], list[tuple[int, t.Any]]) -> dict[str, list[int]]
         """Begin a restore on each of the owners, then send. channels: owner and socket of those that have begun."""
         if not owners:
             return self._send_archive(shard, named_pieces, channels)
@@ -208,7 +208,7 @@ class Replicas(object):
             return self._open_and_send(shard, named_pieces, owners[1:], channels + [(owner, channel)])
 
     def _send_archive(self, shard, named_pieces, channels):
-        # type: (Shard, List[Tuple[str, pieces.Piece]], List[Tuple[int, Any]]) -> Dict[str, List[int]]
+        # type: (Shard, list[tuple[str, pieces.Piece]], list[tuple[int, t.Any]]) -> dict[str, list[int]]
         """Stream the pieces as a tar archive, and return their checksums."""
         checksums = {}
         for name, piece in named_pieces:
@@ -223,7 +223,7 @@ class Replicas(object):
         return checksums
 
     def _copy(self, chunks, channels):
-        # type: (Iterable[bytes], List[Tuple[int, Any]]) -> List[int]
+        # type: (t.Iterable[bytes], list[tuple[int, t.Any]]) -> list[int]
         """Send chunks to each channel, if there are any, and return their size and CRC-32."""
         size = 0
         crc = 0
@@ -239,7 +239,7 @@ class Replicas(object):
 
     @contextlib.contextmanager
     def _files(self, shard, owner):
-        # type: (Shard, int) -> Iterator[Any]
+        # type: (Shard, int) -> t.Iterator[t.Any]
         """Back up a replica. The block gets the name and the stream of each file."""
         with self._using(owner) as endpoint:
             with contextlib.closing(endpoint.service.files(shard.id, endpoint.uses_tls)) as files:
@@ -247,7 +247,7 @@ class Replicas(object):
 
     @contextlib.contextmanager
     def _using(self, owner):
-        # type: (int) -> Iterator[Endpoint]
+        # type: (int) -> t.Iterator[Endpoint]
         """Give a block an owner's endpoint, and report a failure in the block as one of that connection."""
         endpoint = self._endpoints[owner]
         try:
@@ -272,7 +272,7 @@ def _rejected_series_for(position, shard_count):
 
 
 def _chunks_of(stream):
-    # type: (Any) -> Iterator[bytes]
+    # type: (t.Any) -> t.Iterator[bytes]
     while True:
         chunk = stream.read(CHUNK)
         if not chunk:

@@ -18,11 +18,11 @@ __metaclass__ = type
 import collections
 import os
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list
 from ..._host.paths import os_path, path_text
 from ..._host.store import read_json, write_json
 from ..._release import is_open_cluster
-from ..._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb_clustered import HAS_ANTI_ENTROPY
 from ..api.metadata import INTERNAL, version_tuple
 from ..api.timestamps import BILLION, format_time
@@ -32,14 +32,14 @@ from ..cluster.member import PAUSE, POLLS
 from ..storage.backup import read_manifest, read_marker, unpack_meta
 from . import restore_target
 
-Found = Dict[str, Any]
+Found = t.Dict[str, t.Any]
 
 RECORD = "restored.json"
 """Records beside the backup when it was restored, and the meta nodes of the target cluster."""
 
 
 def restore(params, meta, run_command, clock, sleep, check_mode, data_node=restore_target.DataNode):
-    # type: (Found, Any, Callable[[List[str]], Any], Callable[[], float], Callable[[float], Any], bool, Any) -> Found
+    # type: (Found, t.Any, t.Callable[[list[str]], t.Any], t.Callable[[], float], t.Callable[[float], t.Any], bool, t.Any) -> Found
     """Return the result of influxdb_cluster_restore. meta: the MetaNode to query; clock: seconds since 1970."""
     directory = os_path(params["backup"])
     database = params["database"]
@@ -70,7 +70,7 @@ def restore(params, meta, run_command, clock, sleep, check_mode, data_node=resto
         remedy = "add one, or wait for a quorum"
         raise FleetError("The meta node lists no data node", remedy=remedy, reason="member-silent")
     restore_target.require_cluster_ports(nodes)
-    warnings = []  # type: List[str]
+    warnings = []  # type: list[str]
     if any(_may_run_anti_entropy(member) for member in members):
         warnings = restore_target.require_no_anti_entropy(nodes, params["accept"])
     if check_mode:
@@ -87,7 +87,7 @@ def restore(params, meta, run_command, clock, sleep, check_mode, data_node=resto
 
 
 def _marker(directory, database, check_mode):
-    # type: (str, Optional[str], bool) -> Found
+    # type: (str, t.Optional[str], bool) -> Found
     """Return the description of a backup: its manifest, and as written its shards that have points."""
     if not database:
         return _verified_marker(directory, KIND)
@@ -97,7 +97,7 @@ def _marker(directory, database, check_mode):
 
 
 def _unexpired(shards, now):
-    # type: (List[Found], str) -> List[Found]
+    # type: (list[Found], str) -> list[Found]
     # Timestamps of the same format compare as text.
     return [shard for shard in shards if not shard["expires"] or shard["expires"] > now]
 
@@ -156,19 +156,19 @@ def _verified_marker(directory, kind):
 
 
 def missing(wanted, present):
-    # type: (List[Found], List[Found]) -> List[Tuple[str, str, str]]
+    # type: (list[Found], list[Found]) -> list[tuple[str, str, str]]
     """Return database, retention policy and start of the missing shards. A restore may change shard ids."""
     lacking = _shard_keys(wanted) - _shard_keys(present)
     return sorted(lacking.elements())
 
 
 def _shard_keys(shards):
-    # type: (List[Found]) -> collections.Counter[Tuple[str, str, str]]
+    # type: (list[Found]) -> collections.Counter[tuple[str, str, str]]
     return collections.Counter((shard["database"], shard["retention_policy"], shard["start"]) for shard in shards)
 
 
 def _require_empty(shards, database):
-    # type: (List[Found], Optional[str]) -> None
+    # type: (list[Found], t.Optional[str]) -> None
     """Fail if the cluster has shards of this database or, without one, of any user database."""
     databases = {shard["database"] for shard in shards} - {INTERNAL}
     if database:
@@ -183,7 +183,7 @@ def _require_empty(shards, database):
 
 
 def _require_all_up(members):
-    # type: (List[Found]) -> None
+    # type: (list[Found]) -> None
     silent = [member["address"] for member in members if member["version"] is None]
     if silent:
         raise FleetError(
@@ -195,7 +195,7 @@ def _require_all_up(members):
 
 
 def _require_enterprise(members):
-    # type: (List[Found]) -> None
+    # type: (list[Found]) -> None
     # InfluxDB Cluster accepts the shards of a restore and gives them no owner (observed with influxd restore).
     if any(is_open_cluster(member["version"]) for member in members):
         raise FleetError(
@@ -219,7 +219,7 @@ def _can_serve(shard):
 
 
 def _wait_for_shards(wanted, meta, sleep):
-    # type: (List[Found], Any, Callable[[float], Any]) -> None
+    # type: (list[Found], t.Any, t.Callable[[float], t.Any]) -> None
     """Poll for the restored shards, because a follower lags behind the leader."""
     for _poll in range(POLLS):
         lost = missing(wanted, [shard for shard in meta.shards() if _can_serve(shard)])

@@ -20,14 +20,14 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ... import _annotations as t
 from ..._errors import FleetError, name_list, problem_of
 from ..._http.client import HttpClient
-from ..._typing import Any, Dict, Iterator, List  # noqa: F401
 from ..api import query
 from ..cluster import backup_service
 from ..metastore.completeness import nanoseconds
 
-Found = Dict[str, Any]
+Found = t.Dict[str, t.Any]
 
 ACCEPT_UNCHECKED = "anti-entropy-unchecked"
 SETTINGS = re.compile(r"config-(ae|anti.?entropy)$")
@@ -51,7 +51,7 @@ class DataNode(query.QueryReader):
         backup_service.connect(self._cluster_endpoint).close()
 
     def _response(self, params):
-        # type: (Dict[str, str]) -> Iterator[bytes]
+        # type: (dict[str, str]) -> t.Iterator[bytes]
         with contextlib.closing(HttpClient(self._api, query.SERVER)) as client:
             reply = client.send("POST", "/query", query.encode_form(params), query.FORM)
         if reply.code in (401, 403):
@@ -60,7 +60,7 @@ class DataNode(query.QueryReader):
 
 
 def require_cluster_ports(nodes):
-    # type: (Dict[str, Any]) -> None
+    # type: (dict[str, t.Any]) -> None
     """Fail unless this host can connect to the cluster port of each data node. nodes are by address."""
     closed = []
     for address, node in sorted(nodes.items()):
@@ -78,7 +78,7 @@ def require_cluster_ports(nodes):
 
 
 def require_no_anti_entropy(nodes, accept):
-    # type: (Dict[str, Any], List[str]) -> List[str]
+    # type: (dict[str, t.Any], list[str]) -> list[str]
     """Fail if a data node runs anti-entropy, or does not show that unless this is accepted. Return the warnings."""
     enabled = []
     unknown = []
@@ -104,7 +104,7 @@ def require_no_anti_entropy(nodes, accept):
 
 
 def _runs_anti_entropy(node):
-    # type: (Any) -> bool
+    # type: (t.Any) -> bool
     """Return the setting of the running process. Raises FleetError if the node does not show it."""
     for row in node.query(u"SHOW DIAGNOSTICS"):
         if SETTINGS.match(row["_name"] or "") and row.get("enabled") in (True, False):
@@ -113,7 +113,7 @@ def _runs_anti_entropy(node):
 
 
 def compare_policies(nodes, database):
-    # type: (Dict[str, Any], Found) -> List[str]
+    # type: (dict[str, t.Any], Found) -> list[str]
     """Fail unless the cluster has the policies of a database in a backup's metastore. Return the warnings."""
     statement = u"SHOW RETENTION POLICIES ON " + query.quote(database["name"])
     try:
@@ -137,7 +137,7 @@ def compare_policies(nodes, database):
 
 
 def _policy_differences(rows, database):
-    # type: (List[Found], Found) -> List[str]
+    # type: (list[Found], Found) -> list[str]
     """Return how the rows of SHOW RETENTION POLICIES differ from the backup. Further policies are no difference."""
     restored = {to_native(row["name"]): row for row in rows}
     differences = []

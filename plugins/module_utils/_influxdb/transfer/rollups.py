@@ -17,7 +17,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ..._typing import Any, Dict, Iterable, Optional, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api.durations import NANOSECONDS
 
 _NAME = br'(?:"(?:[^"\\]|\\.)*"|[^\s."]*)'
@@ -31,9 +31,9 @@ class Rollups(object):
     """The outputs of a server's continuous queries."""
 
     def __init__(self, databases, began):
-        # type: (Iterable[Dict[str, Any]], int) -> None
+        # type: (t.Iterable[dict[str, t.Any]], int) -> None
         """databases: from the metastore, with queries in the server's formatting. began: the migration's start."""
-        self._earliest = {}  # type: Dict[Tuple[bytes, bytes, bytes], int]
+        self._earliest = {}  # type: dict[tuple[bytes, bytes, bytes], int]
         for database in databases:
             for query in database["continuous_queries"]:
                 text = to_bytes(query["query"])
@@ -42,7 +42,7 @@ class Rollups(object):
                     self._earliest[output] = min(began - _reach(text), self._earliest.get(output, began))
 
     def computes(self, place, measurement, time):
-        # type: (Any, bytes, int) -> bool
+        # type: (t.Any, bytes, int) -> bool
         """Return whether a continuous query can have written this timestamp since the migration started."""
         database = to_bytes(place.database)
         policy = to_bytes(place.policy)
@@ -54,7 +54,7 @@ class Rollups(object):
 
 
 def _output(text, database):
-    # type: (bytes, Dict[str, Any]) -> Optional[Tuple[bytes, bytes, bytes]]
+    # type: (bytes, dict[str, t.Any]) -> t.Optional[tuple[bytes, bytes, bytes]]
     """Return the database, policy and measurement that a query of this database writes to; None without INTO."""
     into = INTO.search(text)
     if not into:
@@ -68,7 +68,7 @@ def _output(text, database):
 
 
 def _name_or_default(name, default):
-    # type: (Optional[bytes], str) -> bytes
+    # type: (t.Optional[bytes], str) -> bytes
     """Return a name without its quotes, or the default if the query omits it."""
     if not name:
         return to_bytes(default)

@@ -24,9 +24,9 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
 from ..._host.paths import os_path, path_text
-from ..._typing import Any, Dict, Iterable, List, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.timestamps import LAST_TIME, parse_time
 from ..formats import meta_file, tsm_file
@@ -51,7 +51,7 @@ FileStatus = collections.namedtuple("FileStatus", ["name", "size", "modified_ms"
 
 
 def checksum(value):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return a checksum of anything that JSON can represent."""
     text = json.dumps(value, sort_keys=True)
     return hashlib.sha256(to_bytes(text)).hexdigest()[:CHECKSUM_DIGITS]
@@ -68,7 +68,7 @@ class Span(object):
     """
 
     def __init__(self, dirs, place, interval):
-        # type: (Dict[str, str], Place, Interval) -> None
+        # type: (dict[str, str], Place, Interval) -> None
         self.dirs = dirs
         self.place = place
         self.first = interval.first
@@ -81,7 +81,7 @@ class Span(object):
         self.bytes = sum(status.size for status in self.files())
 
     def files(self):
-        # type: () -> List[FileStatus]
+        # type: () -> list[FileStatus]
         """Return the present status of the files with content. Every write and delete changes the result."""
         statuses = []
         for shard_path in self.paths:
@@ -101,14 +101,14 @@ class Source(object):
     """
 
     def __init__(self, params):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         self.first, self.last = _selected_time(params)
         self.dirs = {part: os_path(params[part + "_dir"]) for part in ("meta", "data", "wal")}
         self._selected_policy = params["retention_policy"]
 
         metastore = meta_file.load(os.path.join(self.dirs["meta"], "meta.db"))
         user_databases = [database for database in metastore["databases"] if database["name"] != INTERNAL]
-        self.databases = {}  # type: Dict[str, Dict[str, Any]]
+        self.databases = {}  # type: dict[str, dict[str, t.Any]]
         for database in user_databases:
             if not params["databases"] or database["name"] in params["databases"]:
                 self.databases[database["name"]] = database
@@ -125,7 +125,7 @@ class Source(object):
         self.extents = {place: _shard_extents(policy) for place, policy in self.policies.items()}
         self._check_directories()
         self._intervals = {place: list(intervals(extents)) for place, extents in self.extents.items()}
-        self._out_of_range_shards = set()  # type: Set[int]
+        self._out_of_range_shards = set()  # type: set[int]
         self.spans = self._all_spans()
 
     def selects(self, place):
@@ -172,7 +172,7 @@ class Source(object):
         return all(status.name.endswith(tsm_file.SUFFIX) for status in span.files())
 
     def set_aside(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the files that the server renamed because it could not open them.
 
         They may hold the only copy of their values.
@@ -186,13 +186,13 @@ class Source(object):
         return sorted(renamed)
 
     def gaps(self, place, target_extents):
-        # type: (Place, List[Extent]) -> List[Span]
+        # type: (Place, list[Extent]) -> list[Span]
         """Return empty spans for the time in which only the target has shards."""
         covered = self._intervals.get(place, [])
         return self._selected_spans(place, uncovered(target_extents, covered))
 
     def _selected_policies(self):
-        # type: () -> Dict[Place, Dict[str, Any]]
+        # type: () -> dict[Place, dict[str, t.Any]]
         policies = {}
         for name, database in self.databases.items():
             for policy in database["retention_policies"]:
@@ -225,7 +225,7 @@ class Source(object):
             raise FleetError(message, remedy="correct wal_dir", reason="source")
 
     def _extended_intervals(self, place, times_by_shard):
-        # type: (Place, Dict[int, List[int]]) -> List[Interval]
+        # type: (Place, dict[int, list[int]]) -> list[Interval]
         """Return a policy's intervals in time order, each also with the shards that have out-of-range values in it."""
         existing = self._intervals[place]
         # Where no shard covers such a value, add the time of the shard group that a write would create.
@@ -244,16 +244,16 @@ class Source(object):
         return sorted(extended)
 
     def _shard_groups_for(self, place, times_by_shard):
-        # type: (Place, Dict[int, List[int]]) -> List[Extent]
+        # type: (Place, dict[int, list[int]]) -> list[Extent]
         """Return the shard groups that writes at these times would create, with arbitrary ids."""
         duration = max(HOUR, self.policies[place]["shard_group_duration_ns"])
-        starts = set()  # type: Set[int]
+        starts = set()  # type: set[int]
         for times in times_by_shard.values():
             starts.update(shard_group_start(time, duration) for time in times)
         return [extent(start, start + duration, number) for number, start in enumerate(starts, 1)]
 
     def _all_spans(self):
-        # type: () -> List[Span]
+        # type: () -> list[Span]
         """Return the selected spans of all policies, in the order of their own shards' ids."""
         shards = {}
         for extents in self.extents.values():
@@ -261,7 +261,7 @@ class Source(object):
                 shards[shard.id] = shard
 
         def order(span):
-            # type: (Span) -> Tuple[bool, List[int], int]
+            # type: (Span) -> tuple[bool, list[int], int]
             own_ids = []
             for shard_id in span.ids:
                 if shards[shard_id].first <= span.first <= shards[shard_id].last:
@@ -277,7 +277,7 @@ class Source(object):
         return sorted(spans, key=order)
 
     def _selected_spans(self, place, candidates):
-        # type: (Place, Iterable[Interval]) -> List[Span]
+        # type: (Place, t.Iterable[Interval]) -> list[Span]
         """Return a span for each interval that reaches into the selected time. It keeps the interval's bounds."""
         spans = []
         for interval in candidates:
@@ -287,7 +287,7 @@ class Source(object):
 
 
 def _selected_time(params):
-    # type: (Dict[str, Any]) -> Tuple[int, int]
+    # type: (dict[str, t.Any]) -> tuple[int, int]
     """Return the first and the last timestamp that the options start and end select."""
     first = FIRST_TIME
     if params["start"]:
@@ -306,7 +306,7 @@ def _shard_path(place, shard_id):
 
 
 def _shard_extents(policy):
-    # type: (Dict[str, Any]) -> List[Extent]
+    # type: (dict[str, t.Any]) -> list[Extent]
     """Return the shards of a policy in the metastore, without those of deleted shard groups."""
     extents = []
     for group in policy["shard_groups"]:

@@ -24,11 +24,11 @@ import os
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._host import lock as node_lock
 from ..._host.job import Lock, wait_until
 from ..._host.paths import os_path
 from ..._host.store import make_dir, read_json, write_json
-from ..._typing import Any, Dict, Optional  # noqa: F401
 from .digests import Digest
 
 FINISHED = "finished"
@@ -55,7 +55,7 @@ files: instead of digests, what was sent as files; see files.py.
 
 
 def empty_baseline(times):
-    # type: (Optional[TimeRange]) -> Baseline
+    # type: (t.Optional[TimeRange]) -> Baseline
     return Baseline(version=None, times=times, held_back=0, digests={}, deleted={}, files={})
 
 
@@ -63,7 +63,7 @@ class State(object):
     """JSON documents by name. In check mode nothing is written."""
 
     def __init__(self, params, check_mode):
-        # type: (Dict[str, Any], bool) -> None
+        # type: (dict[str, t.Any], bool) -> None
         self._state_dir = os_path(params["state_dir"])
         self.own_run = node_lock.holding_run(self._state_dir)
         self.directory = os.path.join(self._state_dir, "transfer")
@@ -73,12 +73,12 @@ class State(object):
         self.check_mode = check_mode
 
     def read(self, name):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Return a document, or {} if it is missing or unreadable."""
         return read_json(os.path.join(self.directory, name + ".json"))
 
     def write(self, name, document, durable=False):
-        # type: (str, Dict[str, Any], bool) -> None
+        # type: (str, dict[str, t.Any], bool) -> None
         if self.check_mode:
             return
         path = os.path.join(self.directory, name + ".json")
@@ -111,7 +111,7 @@ class State(object):
         return node_lock.is_lost(self._state_dir, run_id)
 
     def finished(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the spans that were transferred to this target, by key. Losing the entries only costs a comparison."""
         saved = self.read(FINISHED)
         if saved.get("target") != self._target:
@@ -119,11 +119,11 @@ class State(object):
         return saved.get("spans", {})
 
     def save_finished(self, spans):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         self.write(FINISHED, {"target": self._target, "spans": spans})
 
     def baseline(self, span):
-        # type: (Any) -> Baseline
+        # type: (t.Any) -> Baseline
         """Return a span as it was last transferred. If it never was, the baseline is empty and has no times."""
         saved = self.read(BASELINES + span.key)
         if not saved:
@@ -138,16 +138,16 @@ class State(object):
         )
 
     def save_baseline(self, span, baseline):
-        # type: (Any, Baseline) -> None
+        # type: (t.Any, Baseline) -> None
         # A measurement name need not be valid UTF-8.
         document = dict(baseline._asdict(), digests=_hex_keys(baseline.digests), deleted=_hex_keys(baseline.deleted))
         self.write(BASELINES + span.key, document)
 
     def unsent_file(self, span):
-        # type: (Any) -> str
+        # type: (t.Any) -> str
         return os.path.join(self.unsent_dir, span.key + ".jsonl")
 
 
 def _hex_keys(by_measurement):
-    # type: (Dict[bytes, Any]) -> Dict[str, Any]
+    # type: (dict[bytes, t.Any]) -> dict[str, t.Any]
     return {to_native(binascii.hexlify(name)): value for name, value in by_measurement.items()}

@@ -17,7 +17,7 @@ import collections
 import decimal
 import re
 
-from ..._typing import Any, List  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api.durations import NANOSECONDS
 
 Token = collections.namedtuple("Token", ["kind", "value"])
@@ -57,7 +57,7 @@ def same_query(first, second, database, default_policy):
 
 
 def _tokens(statement):
-    # type: (str) -> List[Token]
+    # type: (str) -> list[Token]
     statement = statement.strip().rstrip(u";")
     tokens = []
     for match in TOKEN.finditer(statement):
@@ -67,7 +67,7 @@ def _tokens(statement):
 
 
 def _token(match, is_called):
-    # type: (Any, bool) -> Token
+    # type: (t.Any, bool) -> Token
     """Return a token that is equal for all spellings of a match. is_called: a parenthesis follows it."""
     text = match.group()
     if match.group("quoted") is not None:
@@ -89,9 +89,9 @@ def _token(match, is_called):
 
 
 def _unqualified(tokens, database, default_policy):
-    # type: (List[Token], str, str) -> List[Token]
+    # type: (list[Token], str, str) -> list[Token]
     """Return the tokens without the database and the policy that a measurement has by default."""
-    kept = []  # type: List[Token]
+    kept = []  # type: list[Token]
     position = 0
     while position < len(tokens):
         is_within_name = bool(kept) and kept[-1] == DOT
@@ -106,7 +106,7 @@ def _unqualified(tokens, database, default_policy):
 
 
 def _default_prefix_length(ahead, database, default_policy):
-    # type: (List[Token], str, str) -> int
+    # type: (list[Token], str, str) -> int
     """Return how many of the next four tokens only repeat the default database or policy, with their dots."""
     own_database = Token(NAME, database)
     own_policy = Token(NAME, default_policy)

@@ -17,9 +17,9 @@ __metaclass__ = type
 
 import collections
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import name_list
 from ..._text import all_of, plural
-from ..._typing import Any, Dict, List, Optional, Set  # noqa: F401
 from ..formats.outline import AS_STORED
 from . import unsent
 
@@ -61,8 +61,8 @@ class Tally(object):
     """
 
     def __init__(self, data=None):
-        # type: (Optional[Dict[str, Any]]) -> None
-        self.data = data or {SOURCE_VALUES: 0, "counts": {}, "named": {}}  # type: Dict[str, Any]
+        # type: (t.Optional[dict[str, t.Any]]) -> None
+        self.data = data or {SOURCE_VALUES: 0, "counts": {}, "named": {}}  # type: dict[str, t.Any]
 
     @classmethod
     def of_files(cls, values, is_exact):
@@ -105,7 +105,7 @@ class Tally(object):
                 self._name(kind, measurement, count, example)
 
     def record(self, shards, skipped, accepted):
-        # type: (int, List[str], Set[str]) -> Dict[str, Any]
+        # type: (int, list[str], set[str]) -> dict[str, t.Any]
         """Return the record that _verdict judges. shards: their number. skipped: what could not be compared."""
         differences = []
         notes = []
@@ -152,7 +152,7 @@ class Tally(object):
         return "{0} {1}: {2}, such as {3}".format(values, kind.description, name_list(measurements, MAX_NAMED), example)
 
     def _checksum_notes(self, shards):
-        # type: (int) -> List[str]
+        # type: (int) -> list[str]
         notes = []
         by_checksum = self.data.get(SHARDS_BY_CHECKSUM)
         if by_checksum:
@@ -163,7 +163,7 @@ class Tally(object):
         return notes
 
     def _sentence(self, shards, skipped):
-        # type: (int, List[str]) -> str
+        # type: (int, list[str]) -> str
         """Return the summary for the report. Newer values do not keep it from saying "verified"."""
         counts = []
         for kind in KINDS:

@@ -11,9 +11,9 @@ __metaclass__ = type
 import bisect
 import collections
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
 from ..._host.store import native
-from ..._typing import Any, Dict, List, Set  # noqa: F401
 from ..api.metadata import read_metadata, read_shards
 from ..api.query import quote
 from ..api.timestamps import BILLION, parse_time
@@ -34,14 +34,14 @@ class Target(object):
     def __init__(self, nodes):
         # type: (Nodes) -> None
         self.nodes = nodes
-        self.policies = {}  # type: Dict[Place, Policy]
+        self.policies = {}  # type: dict[Place, Policy]
         for database in native(read_metadata(nodes)["databases"]):
             for policy in database["retention_policies"]:
                 duration = nanoseconds(policy["duration"])
                 shard_duration = nanoseconds(policy["shard_group_duration"] or "0s")
                 self.policies[Place(database["name"], policy["name"])] = Policy(duration, shard_duration)
-        self.extents = {}  # type: Dict[Place, List[Extent]]
-        self._intervals = {}  # type: Dict[Place, List[Interval]]
+        self.extents = {}  # type: dict[Place, list[Extent]]
+        self._intervals = {}  # type: dict[Place, list[Interval]]
         self.list_shards()
 
     def list_shards(self):
@@ -55,13 +55,13 @@ class Target(object):
         self._intervals = {place: list(intervals(extents)) for place, extents in self.extents.items()}
 
     def shards(self, span):
-        # type: (Span) -> List[int]
+        # type: (Span) -> list[int]
         """Return the sorted ids of the listed shards that overlap a span."""
         ordered = self._intervals.get(span.place, [])
         # Intervals sort by their first timestamp. The last one that begins before the span may reach into it.
         start = max(0, bisect.bisect(ordered, (span.first,)) - 1)
         end = bisect.bisect(ordered, (span.last + 1,))
-        shard_ids = set()  # type: Set[int]
+        shard_ids = set()  # type: set[int]
         for interval in ordered[start:end]:
             if interval.last >= span.first:
                 shard_ids.update(interval.ids)
@@ -80,7 +80,7 @@ class Target(object):
         return False
 
     def require(self, source_policies):
-        # type: (Dict[Place, Dict[str, Any]]) -> None
+        # type: (dict[Place, dict[str, t.Any]]) -> None
         """Fail unless each policy of the source exists here and retains data at least as long."""
         unfit = []
         for place in sorted(source_policies):
@@ -112,5 +112,5 @@ class Target(object):
 
 
 def _extent_of(shard):
-    # type: (Dict[str, Any]) -> Extent
+    # type: (dict[str, t.Any]) -> Extent
     return extent(parse_time(shard["start"]), parse_time(shard["end"]), shard["id"])

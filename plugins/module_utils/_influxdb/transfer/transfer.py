@@ -21,10 +21,10 @@ import bisect
 import collections
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list, problem_of
 from ..._host.paths import path_text
 from ..._text import plural
-from ..._typing import Any, Dict, Iterable, List, Optional, Set  # noqa: F401
 from ..._verdict import ACCEPT_PARTIAL
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION
@@ -76,7 +76,7 @@ class Transfer(job.Job):
 
     @staticmethod
     def results():
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         return {
             "stored_values": 0,
             "expired_values": 0,
@@ -93,7 +93,7 @@ class Transfer(job.Job):
         }
 
     def __init__(self, params, state):
-        # type: (Dict[str, Any], State) -> None
+        # type: (dict[str, t.Any], State) -> None
         if params["connections"] < 1:
             raise FleetError("connections is {0}".format(params["connections"]), "at least 1", reason="source")
         try:
@@ -104,11 +104,11 @@ class Transfer(job.Job):
                 error.facts.update(self._forecast(self.source.spans))
             raise
         self._overwrites = params["conflicts"] == "overwrite"
-        self._writer = None  # type: Any
+        self._writer = None  # type: t.Any
         self._expired_values = 0
         self._values_in_files = 0
-        self._in_flight = []  # type: List[SentSpan]
-        self._settled = []  # type: List[SettledSpan]
+        self._in_flight = []  # type: list[SentSpan]
+        self._settled = []  # type: list[SettledSpan]
         self._checkpoint_at = time.time()
         due = [span for span in self.source.spans if self._is_due(span)]
         self.plan(self.source.spans, due)
@@ -129,7 +129,7 @@ class Transfer(job.Job):
         return bool(lost_shards)
 
     def _forecast(self, spans):
-        # type: (List[Span]) -> Dict[str, Any]
+        # type: (list[Span]) -> dict[str, t.Any]
         """Return the results that say how these spans will be sent, and what the transfer cannot read."""
         candidates = [span for span in spans if self._expects_files(span)]
         obstacle = ""
@@ -168,14 +168,14 @@ class Transfer(job.Job):
         return self.source.is_cold(span)
 
     def _shards_with_deleted_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the selected shards that the server serves in part from deleted files, which no job can read."""
-        selected = set()  # type: Set[str]
+        selected = set()  # type: set[str]
         for span in self.source.spans:
             selected.update(path_text(path) for path in span.paths)
 
         def affected_shards():
-            # type: () -> List[str]
+            # type: () -> list[str]
             return sorted(selected.intersection(integrity.shards_with_removed_files(self.source.dirs)))
 
         return persistent(affected_shards)
@@ -224,7 +224,7 @@ class Transfer(job.Job):
             self._checkpoint()
 
     def _transfer_files(self, span, version):
-        # type: (Span, str) -> Optional[Baseline]
+        # type: (Span, str) -> t.Optional[Baseline]
         """Send a span as files. Return None if it must be sent by value after all."""
 
         def prepare_bounds():
@@ -272,7 +272,7 @@ class Transfer(job.Job):
         return chunk
 
     def _reconcile(self, span, content, times, stored):
-        # type: (Span, Content, TimeRange, Dict[bytes, digests.Digest]) -> Dict[bytes, int]
+        # type: (Span, Content, TimeRange, dict[bytes, digests.Digest]) -> dict[bytes, int]
         """Send what any node lacks, in a span where the target may have values. Return the new Baseline.deleted."""
         readers = [reader for reader in self.readers if reader.is_up()]
         if not readers:
@@ -311,7 +311,7 @@ class Transfer(job.Job):
         return previous._replace(digests=with_values)
 
     def _untouched(self, span, readers, previous, names):
-        # type: (Span, List[Reader], Baseline, Iterable[bytes]) -> Set[bytes]
+        # type: (Span, list[Reader], Baseline, t.Iterable[bytes]) -> set[bytes]
         """Return the measurements in which every node has exactly what was last transferred, apart from later times."""
         transferred = sorted(name for name in names if name in previous.digests)
         selections = [(name, previous.times.first, previous.digests[name].last) for name in transferred]
@@ -319,13 +319,13 @@ class Transfer(job.Job):
         return {name for name in transferred if _all_have(served, name, previous.digests[name])}
 
     def _send_mismatches(self, mismatches, previous, untouched):
-        # type: (Iterable[narrowing.Mismatch], Baseline, Set[bytes]) -> Dict[bytes, int]
+        # type: (t.Iterable[narrowing.Mismatch], Baseline, set[bytes]) -> dict[bytes, int]
         """Send the missing and the corrected values, and count the conflicts.
 
         Return the surplus: by measurement, the latest time within the previous transfer of a value that only the
         target has.
         """
-        surplus = {}  # type: Dict[bytes, int]
+        surplus = {}  # type: dict[bytes, int]
         for measurement, value, _is_refused, served in mismatches:
             digest = previous.digests.get(measurement)
             is_within_previous = digest is not None and previous.times.first <= value.time <= digest.last
@@ -431,13 +431,13 @@ def _is_aligned(span):
 
 
 def _all_have(served, measurement, digest):
-    # type: (List[Dict[bytes, Any]], bytes, digests.Digest) -> bool
+    # type: (list[dict[bytes, t.Any]], bytes, digests.Digest) -> bool
     """Return whether every node serves a measurement with this digest."""
     return all(node[measurement] == digest for node in served)
 
 
 def _deleted_on_source(content, previous, surplus, untouched):
-    # type: (Content, Baseline, Dict[bytes, int], Set[bytes]) -> Dict[bytes, int]
+    # type: (Content, Baseline, dict[bytes, int], set[bytes]) -> dict[bytes, int]
     """Return the previous Baseline.deleted, with the surplus that a delete on the source explains."""
     # Where clients have written to the target too, the surplus may be theirs. Only the source can show a delete then.
     touched = set(surplus) - untouched
@@ -450,7 +450,7 @@ def _deleted_on_source(content, previous, surplus, untouched):
 
 
 def _shrunk(content, previous, names):
-    # type: (Content, Baseline, Set[bytes]) -> Set[bytes]
+    # type: (Content, Baseline, set[bytes]) -> set[bytes]
     """Return the measurements that now have fewer values, or end earlier, in the time range of their last transfer."""
     if not names:
         return set()

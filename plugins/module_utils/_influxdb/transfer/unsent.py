@@ -19,8 +19,8 @@ import threading
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.store import make_dir
-from ..._typing import IO, Any, Dict, Iterator, List, Optional  # noqa: F401
 from ..formats import keys
 from . import content, line_protocol
 
@@ -40,7 +40,7 @@ def example(value):
 
 
 def add_reason(reasons, new):
-    # type: (List[Dict[str, Any]], Dict[str, Any]) -> None
+    # type: (list[dict[str, t.Any]], dict[str, t.Any]) -> None
     """Add an entry's count to that of the same reason and place, or else append the entry if the list is not full."""
     for known in reasons:
         if all(known[key] == new[key] for key in ("database", "retention_policy", "reason")):
@@ -54,18 +54,18 @@ class Unsent(object):
     """Collects the unsent values of a span, from any thread. count: all of them. held_back: those not refused."""
 
     def __init__(self, place, path):
-        # type: (Any, str) -> None
+        # type: (t.Any, str) -> None
         self.count = 0
         self.held_back = 0
-        self.reasons = []  # type: List[Dict[str, Any]]
+        self.reasons = []  # type: list[dict[str, t.Any]]
         self._place = {"database": place.database, "retention_policy": place.policy}
         self._path = path
         self._new_path = path + ".new"
-        self._new_file = None  # type: Optional[IO[bytes]]
+        self._new_file = None  # type: t.Optional[t.IO[bytes]]
         self._lock = threading.Lock()
 
     def add(self, reason, values):
-        # type: (str, List[line_protocol.Value]) -> None
+        # type: (str, list[line_protocol.Value]) -> None
         if not values:
             return
         with self._lock:
@@ -101,7 +101,7 @@ class Unsent(object):
 
 
 def refused(path):
-    # type: (str) -> Iterator[line_protocol.Value]
+    # type: (str) -> t.Iterator[line_protocol.Value]
     """Yield the saved values that the target rejected. An incomplete last line is ignored."""
     if not os.path.exists(path):
         return
@@ -120,7 +120,7 @@ def refused(path):
 
 
 def _encode(data):
-    # type: (bytes) -> Any
+    # type: (bytes) -> t.Any
     """Return bytes for JSON: as text if they are valid UTF-8, and otherwise as {"base64": ...}."""
     try:
         return data.decode("utf-8")
@@ -129,5 +129,5 @@ def _encode(data):
 
 
 def _decode(saved):
-    # type: (Any) -> bytes
+    # type: (t.Any) -> bytes
     return base64.b64decode(saved["base64"]) if isinstance(saved, dict) else to_bytes(saved)

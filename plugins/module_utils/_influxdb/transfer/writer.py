@@ -22,10 +22,10 @@ import zlib
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
 from ..._http import connection
 from ..._stdlib import Queue
-from ..._typing import Any, Callable, Dict, List, Optional, Sequence, Tuple  # noqa: F401
 from ..formats import keys
 from . import line_protocol
 from .line_protocol import Value
@@ -65,16 +65,16 @@ class Batch(object):
     """
 
     def __init__(self, place, on_refusal):
-        # type: (Any, Any) -> None
+        # type: (t.Any, t.Any) -> None
         self.place = place
         self.on_refusal = on_refusal
         self.count = 0
         self.size = 0
         # A table is a series, its timestamps, and the name and the literals of each field.
-        self._tables = []  # type: List[Tuple[bytes, Sequence[int], List[Tuple[bytes, List[bytes]]]]]
+        self._tables = []  # type: list[tuple[bytes, t.Sequence[int], list[tuple[bytes, list[bytes]]]]]
 
     def continues(self, series, times):
-        # type: (bytes, Sequence[int]) -> bool
+        # type: (bytes, t.Sequence[int]) -> bool
         """Return whether the last field that was added has this series and these timestamps."""
         if not self._tables:
             return False
@@ -82,7 +82,7 @@ class Batch(object):
         return (last_series, last_times) == (series, times)
 
     def add(self, series, field, times, literals, shares_lines):
-        # type: (bytes, bytes, Sequence[int], List[bytes], bool) -> None
+        # type: (bytes, bytes, t.Sequence[int], list[bytes], bool) -> None
         if not shares_lines:
             self._tables.append((series, times, []))
             self.size += (len(series) + LINE_OVERHEAD) * len(times)
@@ -96,7 +96,7 @@ class Batch(object):
         return b"".join(line_protocol.lines(series, times, fields) for series, times, fields in self._tables)
 
     def values(self):
-        # type: () -> List[Value]
+        # type: () -> list[Value]
         values = []
         for series, times, fields in self._tables:
             for field, literals in fields:
@@ -112,7 +112,7 @@ class Writer(object):
     """
 
     def __init__(self, servers, connections, patience, clock, sleep, throttle=lambda _size: None):
-        # type: (List[Dict[str, Any]], int, float, Callable[[], float], Callable[[float], Any], Callable[[int], None]) -> None
+        # type: (list[dict[str, t.Any]], int, float, t.Callable[[], float], t.Callable[[float], t.Any], t.Callable[[int], None]) -> None
         """throttle(bytes) precedes each batch, and may wait."""
         self.stored = 0
         self.expired = 0
@@ -122,9 +122,9 @@ class Writer(object):
         self._batch = Batch(None, None)
         self._was_plain = True
         self._fallback_until = clock()
-        self._error = None  # type: Optional[Exception]
+        self._error = None  # type: t.Optional[Exception]
         self._counting = threading.Lock()
-        self._queue = Queue(1)  # type: Queue[Optional[Batch]]
+        self._queue = Queue(1)  # type: Queue[t.Optional[Batch]]
 
         nodes_by_thread = [Nodes(servers, patience, clock, sleep, first=number) for number in range(connections)]
         self._failures = nodes_by_thread[0].failures()
@@ -141,13 +141,13 @@ class Writer(object):
         self._newly_failing(nodes)
 
     def begin(self, place, on_refusal):
-        # type: (Any, Callable[[str, List[Value]], None]) -> None
+        # type: (t.Any, t.Callable[[str, list[Value]], None]) -> None
         """Direct the following values to a place. on_refusal(reason, values) is called from the writer's threads."""
         self._submit()
         self._batch = Batch(place, on_refusal)
 
     def add(self, series, field, times, literals):
-        # type: (bytes, bytes, Sequence[int], List[bytes]) -> None
+        # type: (bytes, bytes, t.Sequence[int], list[bytes]) -> None
         """Add values of one field. This waits while all connections are busy."""
         if line_protocol.is_plain(series + b" " + field):
             can_share = self._was_plain and self._batch.continues(series, times)
@@ -189,7 +189,7 @@ class Writer(object):
             raise self._error
 
     def _append(self, series, field, times, literals, shares_lines):
-        # type: (bytes, bytes, Sequence[int], List[bytes], bool) -> None
+        # type: (bytes, bytes, t.Sequence[int], list[bytes], bool) -> None
         is_full = self._batch.size >= BATCH_BYTES or self._batch.count >= BATCH_VALUES
         if is_full and not shares_lines:
             self._submit()
@@ -227,7 +227,7 @@ class Writer(object):
             self._isolate(nodes, batch, batch.values())
 
     def _isolate(self, nodes, batch, values):
-        # type: (Nodes, Batch, List[Value]) -> None
+        # type: (Nodes, Batch, list[Value]) -> None
         """Resend values one per line, in ever smaller requests, until each request is stored or refused as a whole.
 
         A server drops a whole line for one field, and reports only the first shard that refuses
@@ -255,7 +255,7 @@ class Writer(object):
             batch.on_refusal(reason, values)
 
     def _post(self, nodes, place, lines, count):
-        # type: (Nodes, Any, bytes, int) -> str
+        # type: (Nodes, t.Any, bytes, int) -> str
         """Write lines with so many values. Return "" if the target stored all of them, and otherwise its error."""
         level = ONE if self._clock() < self._fallback_until else ALL
         request = ("POST", write_path(place, level), _gzipped(lines), {"Content-Encoding": "gzip"})
@@ -287,7 +287,7 @@ class Writer(object):
         return error or "HTTP status {0}".format(reply.code)
 
     def _newly_failing(self, nodes):
-        # type: (Nodes) -> List[str]
+        # type: (Nodes) -> list[str]
         """Return the URLs of the data nodes with failed remote writes since the last call."""
         current = nodes.failures()
         before = self._failures
@@ -296,7 +296,7 @@ class Writer(object):
 
 
 def _resend(nodes, request):
-    # type: (Nodes, Any) -> str
+    # type: (Nodes, t.Any) -> str
     """Send a request through the next nodes until one says more than TOO_FEW. Return the last error, if any."""
     # A node that owns the shard may report a field type conflict without its reason (observed).
     for _attempt in range(RESENDS):
@@ -308,7 +308,7 @@ def _resend(nodes, request):
 
 
 def split(values, error, dropped):
-    # type: (List[Value], str, int) -> Tuple[List[Value], List[Value]]
+    # type: (list[Value], str, int) -> tuple[list[Value], list[Value]]
     """Separate the values that an error seems to be about from the others, or else return two halves.
 
     dropped: how many the server has reported as dropped, or 0. A wrong guess only costs further requests.
@@ -335,7 +335,7 @@ def split(values, error, dropped):
 
 
 def _disk_full(failing, error):
-    # type: (List[str], str) -> FleetError
+    # type: (list[str], str) -> FleetError
     """Return the error for a full disk. failing: the URLs of the affected nodes, if known. error: the server's."""
     return FleetError(
         "{0} cannot store writes: {1}".format(name_list(failing) or "A data node", error),

@@ -16,6 +16,7 @@ import os
 import signal
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._backup import manifest
 from ..._backup.extract import extract
 from ..._backup.meter import Meter
@@ -23,7 +24,6 @@ from ..._host.paths import os_path
 from ..._host.store import read_json, write_json
 from ..._runtime.layout import is_below
 from ..._text import byte_size
-from ..._typing import Any, Dict  # noqa: F401
 from ..formats import integrity
 from ..snapshot import snapshot
 from ..verify import rounds, start
@@ -68,7 +68,7 @@ class BackupWorker(Worker):
         self._report_outcome([], [])
 
     def _extract(self, dirs):
-        # type: (Dict[str, str]) -> None
+        # type: (dict[str, str]) -> None
         """Copy the backup's data into a server's directories, without the replication queues."""
         backup = os_path(self._params["backup"])
         # Only a fatal signal ends a read from a mount that hangs, so the problem is reported in advance.
@@ -86,7 +86,7 @@ class BackupWorker(Worker):
         self._report(phase="snapshot", problem="")
 
     def _note_progress(self, progress):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         signal.alarm(STALL_SECONDS)
         self._report(phase="copying the backup, {0}".format(byte_size(progress["bytes_done"])))
 
@@ -99,7 +99,7 @@ class BackupWorker(Worker):
 
 
 def _extract_part(backup, paths, part, dest, meter):
-    # type: (str, Dict[str, str], str, str, Meter) -> None
+    # type: (str, dict[str, str], str, str, Meter) -> None
     """Copy a part without the other parts that are inside it."""
     top = paths[part]
     inner = [path for path in paths.values() if path != top and is_below(path, top)]

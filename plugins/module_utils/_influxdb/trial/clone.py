@@ -10,10 +10,10 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._host import files
 from ..._host.command import run_command
 from ..._host.paths import move_matches_aside, os_path, path_text
-from ..._typing import Any, Dict, List, Set  # noqa: F401
 from ..formats.shards import is_skipped_link
 from ..snapshot import snapshot
 from ..snapshot.mirror import Mirror
@@ -25,7 +25,7 @@ from ..v2.running_tasks import RUNS
 
 
 def clone(source, target, unneeded, around_wal):
-    # type: (Dict[str, str], Dict[str, str], Set[str], Any) -> None
+    # type: (dict[str, str], dict[str, str], set[str], t.Any) -> None
     """Mirror the parts of a running server that are directories.
 
     unneeded: shards to leave out. around_wal: a context manager for the last pass over the WAL, or None.
@@ -44,7 +44,7 @@ def clone(source, target, unneeded, around_wal):
 
 
 def _mirror_of(part, source, target, unneeded):
-    # type: (str, str, str, Set[str]) -> Mirror
+    # type: (str, str, str, set[str]) -> Mirror
     """Return a mirror without the unneeded shards, and without the symbolic links that a start would ignore."""
 
     def omit(path):
@@ -57,7 +57,7 @@ def _mirror_of(part, source, target, unneeded):
 
 
 def clone_bolt(source, target, params):
-    # type: (str, str, Dict[str, Any]) -> None
+    # type: (str, str, dict[str, t.Any]) -> None
     """Copy the bolt file of 2.x without what would reach other hosts. For a rollback, give it the earlier schema."""
     content = store.Store(source, whole=True)
     owner = files.ownership(source)
@@ -70,7 +70,7 @@ def clone_bolt(source, target, params):
 
 
 def downgrade(source, target, params, programs):
-    # type: (Dict[str, str], Dict[str, str], Dict[str, Any], str) -> None
+    # type: (dict[str, str], dict[str, str], dict[str, t.Any], str) -> None
     """Treat a clone as the rollback of node_swap treats the data. For the trial of an upgrade, this does nothing.
 
     programs: the directory of the old version's binaries.
@@ -81,7 +81,7 @@ def downgrade(source, target, params, programs):
         move_matches_aside(clone_by_source[source_dir], leftover["pattern"])
 
     def run_old_program(argv):
-        # type: (List[str]) -> Any
+        # type: (list[str]) -> t.Any
         return run_command([os.path.join(programs, argv[0])] + argv[1:])
 
     if params["storage"]:

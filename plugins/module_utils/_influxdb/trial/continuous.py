@@ -15,10 +15,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import name_list
 from ..._host.job import monotonic
 from ..._text import plural
-from ..._typing import Any, Dict, Iterator, List, Tuple  # noqa: F401
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION
 from ..server.settings import query_name
@@ -41,15 +41,15 @@ class ContinuousQueries(object):
     """
 
     def __init__(self, live, now, seconds):
-        # type: (Any, float, float) -> None
+        # type: (t.Any, float, float) -> None
         self._live = live
         self._end = int(now - LATENESS) * BILLION
         self._seconds_left = BUDGET * seconds
-        self._stored = {}  # type: Dict[str, str]  # the text by name
-        self._problems = []  # type: List[str]
+        self._stored = {}  # type: dict[str, str]  # the text by name
+        self._problems = []  # type: list[str]
         # The names of the queries that are not checked, by cause
-        self._gaps = {}  # type: Dict[str, List[str]]
-        self.selects = []  # type: List[Query]
+        self._gaps = {}  # type: dict[str, list[str]]
+        self.selects = []  # type: list[Query]
         # A range begins up to one interval early.
         self.earliest = self._end - 2 * max(longest for _intervals, longest in RANGES)
         try:
@@ -68,7 +68,7 @@ class ContinuousQueries(object):
                 self._leave_out(name, "the SELECT cannot be separated from its INTO clause")
 
     def parse(self, trial):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         """Note the queries whose stored text only the trial server cannot parse. These are not run."""
         # The server parses the whole text before each run. A name in the INTO clause may have become a keyword.
         for query in list(self.selects):
@@ -79,14 +79,14 @@ class ContinuousQueries(object):
                 self.selects.remove(query)
 
     def question(self, finished, version):
-        # type: (List[Comparison], str) -> str
+        # type: (list[Comparison], str) -> str
         """Return what stays unknown if no further comparison finishes, or ""."""
         settled = {comparison.query.name for comparison in finished}.union(*self._gaps.values())
         names = [query.name for query in self.selects if query.name not in settled]
         return _question(names, version) if names else ""
 
     def begin(self, running):
-        # type: (Any) -> List[Comparison]
+        # type: (t.Any) -> list[Comparison]
         """Run the queries on the QueryServer of the running version."""
         comparisons = []
         for query in self.selects:
@@ -99,7 +99,7 @@ class ContinuousQueries(object):
         return comparisons
 
     def _begin_one(self, running, query):
-        # type: (Any, Query) -> Comparison
+        # type: (t.Any, Query) -> Comparison
         """Begin the comparison for the first range that gives rows or an error, or else for the last."""
         running.open()  # its start does not count
         begun = monotonic()
@@ -115,7 +115,7 @@ class ContinuousQueries(object):
         return Comparison(in_range, reading)
 
     def _ranges(self, interval):
-        # type: (int) -> Iterator[Tuple[int, int]]
+        # type: (int) -> t.Iterator[tuple[int, int]]
         """Yield the start and the end of ever longer time ranges."""
         if interval <= DAY:  # this one costs as much as a run, which the node is known to afford
             last_end = self._end - self._end % interval
@@ -131,7 +131,7 @@ class ContinuousQueries(object):
         self._gaps.setdefault(cause, []).append(name)
 
     def report(self, comparisons, version, outcome):
-        # type: (List[Comparison], str, Any) -> None
+        # type: (list[Comparison], str, t.Any) -> None
         """Add the results to an Outcome. Without comparisons, these are what is known before any query runs."""
         problems = list(self._problems)
         gaps = {cause: list(names) for cause, names in self._gaps.items()}
@@ -157,12 +157,12 @@ class ContinuousQueries(object):
 
 
 def _question(names, version):
-    # type: (List[str], str) -> str
+    # type: (list[str], str) -> str
     return "the results of {0} on {1}".format(_listing(names), version)
 
 
 def _listing(names):
-    # type: (List[str]) -> str
+    # type: (list[str]) -> str
     """Return the names of some queries, with the words "continuous query" only once."""
     if len(names) == 1:
         return names[0]
@@ -171,7 +171,7 @@ def _listing(names):
 
 
 def _problem(record, query):
-    # type: (Dict[str, Any], Query) -> str
+    # type: (dict[str, t.Any], Query) -> str
     """Return how the new version does worse than the running one, or ""."""
     if record["result"] == FAILS:
         return "fails: " + str(record["trial"]["error"])
@@ -183,7 +183,7 @@ def _problem(record, query):
 
 
 def _gap(record, query):
-    # type: (Dict[str, Any], Query) -> str
+    # type: (dict[str, t.Any], Query) -> str
     """Return why a query without a problem has not passed either, or ""."""
     if record["result"] == INVALID:
         return "the running version does not answer it either: " + str(record["live"]["error"])

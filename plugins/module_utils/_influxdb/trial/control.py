@@ -18,6 +18,7 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
 from ..._host.files import remove_entry
 from ..._host.job import detach
@@ -25,7 +26,6 @@ from ..._host.memory import node_memory
 from ..._host.paths import path_text
 from ..._host.store import make_dir, replace
 from ..._runtime.current import runtime
-from ..._typing import Any, Dict  # noqa: F401
 from ..conversion.options import OPTIONS as CONVERSION_OPTIONS
 from ..server import rehearsal
 from ..snapshot import snapshot
@@ -63,7 +63,7 @@ ARGUMENTS = {
     "backup": {"type": "path"},
     "earlier_bolt": {"type": "path"},
     "conversion": {"type": "dict", "options": SETUP},
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 ARGUMENTS.update(rehearsal.SERVER_ARGUMENTS)
 ARGUMENTS.update(
     (name, spec) for name, spec in job.ARGUMENTS.items() if name not in ("backup_dir", "cluster", "checkpoint")
@@ -71,7 +71,7 @@ ARGUMENTS.update(
 
 
 def trial(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return the result of one call of influxdb_trial."""
     workspace = Workspace(params["state_dir"])
     if params["state"] == "absent":
@@ -99,7 +99,7 @@ def trial(params, check_mode):
 
 
 def _plan(params, workspace):
-    # type: (Dict[str, Any], Workspace) -> Dict[str, Any]
+    # type: (dict[str, t.Any], Workspace) -> dict[str, t.Any]
     """Return the memory and disk space of a trial. Raises FleetError if none can run."""
     validate(params["queries"])
     dirs = snapshot.directories(params)
@@ -127,7 +127,7 @@ def _plan(params, workspace):
 
 
 def _refuse_enclosed_workspace(workspace, dirs):
-    # type: (Workspace, Dict[str, str]) -> None
+    # type: (Workspace, dict[str, str]) -> None
     """Raise FleetError if the workspace is inside a directory that the trial would clone."""
     real_path = os.path.realpath(workspace.path)
     enclosing = [path_text(top) for top in dirs.values() if real_path.startswith(os.path.realpath(top) + os.sep)]
@@ -140,7 +140,7 @@ def _refuse_enclosed_workspace(workspace, dirs):
 
 
 def _memory_limit(params, workspace, production_memory):
-    # type: (Dict[str, Any], Workspace, int) -> int
+    # type: (dict[str, t.Any], Workspace, int) -> int
     """Return the trial server's limit in bytes. Raises FleetError if the node has too little memory."""
     available, reserve = node_memory()
     if params["replace"] and not workspace.lock.is_free():  # the trial that is replaced gives its memory back
@@ -150,7 +150,7 @@ def _memory_limit(params, workspace, production_memory):
 
 
 def _start(params, workspace):
-    # type: (Dict[str, Any], Workspace) -> None
+    # type: (dict[str, t.Any], Workspace) -> None
     """Start a supervisor in the background, unless another call takes the lock first."""
     from .supervisor import Supervisor  # the calls that only check, follow or remove a trial do not compile it
 
@@ -168,7 +168,7 @@ def _start(params, workspace):
 
 
 def _follow(params, workspace):
-    # type: (Dict[str, Any], Workspace) -> Dict[str, Any]
+    # type: (dict[str, t.Any], Workspace) -> dict[str, t.Any]
     """Return the trial's result or its progress. Remove a trial whose supervisor is gone, and raise FleetError."""
     result = follow(workspace, params["interval"])
     if result:

@@ -19,7 +19,7 @@ import itertools
 import json
 import zlib
 
-from ..._typing import Any, Dict, Iterable, Iterator, List, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..._version_rules.influxdb import CASTS
 from ..api.query import halves, quote
 from ..api.selection import thinned
@@ -58,9 +58,9 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
     is_metadata = False
 
     def read(self, api):
-        # type: (Any) -> Dict[Key, Tally]
+        # type: (t.Any) -> dict[Key, Tally]
         """Return the tally of each key that has values. Raises QueryFailed."""
-        tallies = {}  # type: Dict[Key, Tally]
+        tallies = {}  # type: dict[Key, Tally]
         fields_by_measurement = dict(self.fields)
         database, policy = api.names(*place_of(self.selection))
         text = self._text(policy, has_casts=CASTS.applies_to(api.version))
@@ -78,7 +78,7 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
         return tallies
 
     def _tallies(self, fields, row):
-        # type: (Any, List[Any]) -> Iterator[Tuple[str, Tally]]
+        # type: (t.Any, list[t.Any]) -> t.Iterator[tuple[str, Tally]]
         """Yield each field with values. The row has the time, a column for each field, and then the sums."""
         sums = dict(zip(self._summed(fields), row[1 + len(fields) :]))
         for (field, _type), value in zip(fields, row[1:]):
@@ -93,7 +93,7 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
                 yield field, Tally(value, None if total is None else float(total))
 
     def _summed(self, fields):
-        # type: (Any) -> List[str]
+        # type: (t.Any) -> list[str]
         """Return the names of those of a measurement's fields that the server adds up."""
         if not self.sums:
             return []
@@ -115,7 +115,7 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
         return u";".join(statements)
 
     def split(self, sample):
-        # type: (List[Key]) -> List[Count]
+        # type: (list[Key]) -> list[Count]
         """Return two queries that together equal this one; none if it is for a single key.
 
         They divide the measurements if there are several, or else the series of a sample, or else the fields.
@@ -129,7 +129,7 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
         return [self._replace(fields=((measurement, half),)) for half in halves(fields)]
 
     def by_type(self):
-        # type: () -> Tuple[Count, Count]
+        # type: () -> tuple[Count, Count]
         """Return this query for the fields that are known to hold numbers, and for the others."""
         numbers = []
         others = []
@@ -143,7 +143,7 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
         return self._replace(fields=tuple(numbers)), self._replace(fields=tuple(others))
 
     def of_each(self, selections):
-        # type: (List[Any]) -> List[Count]
+        # type: (list[t.Any]) -> list[Count]
         """Return this query for each of some selections."""
         return [self._replace(selection=selection._replace(sample=())) for selection in selections]
 
@@ -156,28 +156,28 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
 
 
 def _checksum(moment, value):
-    # type: (int, Any) -> int
+    # type: (int, t.Any) -> int
     """Return a checksum of a value and its time. The mask makes it unsigned on Python 2 as well."""
     return zlib.crc32(json.dumps([moment, value]).encode("ascii")) & 0xFFFFFFFF
 
 
 def place_of(selection):
-    # type: (Any) -> Tuple[str, str]
+    # type: (t.Any) -> tuple[str, str]
     """Return the database and retention policy of a selection."""
     return selection.database, selection.policy
 
 
 def _tags_of(series):
-    # type: (Dict[str, Any]) -> Tuple[Tuple[str, str], ...]
+    # type: (dict[str, t.Any]) -> tuple[tuple[str, str], ...]
     """Return the sorted tags of a series in a response, which also lists the tags that the series lacks."""
     tags = series.get("tags") or {}
     return tuple(sorted((name, value) for name, value in tags.items() if value))
 
 
 def sample_of(shard):
-    # type: (Any) -> Sample
+    # type: (t.Any) -> Sample
     """Return a sample of the keys in an open Shard."""
-    sizes = {}  # type: Dict[str, Size]
+    sizes = {}  # type: dict[str, Size]
     columns, weight = thinned(_measured(shard.columns(), sizes))
     step = 1 + len(columns) // DECODED
     first_block_sizes = []
@@ -192,7 +192,7 @@ def sample_of(shard):
 
 
 def _measured(columns, sizes):
-    # type: (Iterable[Any], Dict[str, Size]) -> Iterator[Any]
+    # type: (t.Iterable[t.Any], dict[str, Size]) -> t.Iterator[t.Any]
     """Yield sorted columns, and add up the sizes of their measurements."""
     for series, of_series in itertools.groupby(columns, key=lambda item: item[0].partition(keys.SEPARATOR)[0]):
         key_count = 0

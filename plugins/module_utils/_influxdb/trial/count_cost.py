@@ -14,7 +14,6 @@ __metaclass__ = type
 
 import collections
 
-from ..._typing import List  # noqa: F401
 from .count import Count, Sample  # noqa: F401 (read by type comments)
 
 STATEMENT_MEMORY = 32 << 20
@@ -51,7 +50,7 @@ def is_large(query, sample):
 
 
 def sparse_measurements(query, sample):
-    # type: (Count, Sample) -> List[str]
+    # type: (Count, Sample) -> list[str]
     """Return the measurements whose count would take far longer than the size of their files suggests.
 
     They have many fields, of which each series has few, as when Telegraf scrapes Prometheus into one measurement.

@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Dict, Iterable, Set, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 
 class CountPlan(object):
@@ -21,12 +21,12 @@ class CountPlan(object):
 
     def __init__(self):
         # type: () -> None
-        self.over_budget = set()  # type: Set[str]
-        self.routine = set()  # type: Set[str]
-        self.without_twins = set()  # type: Set[str]
-        self._whole = set()  # type: Set[str]
-        self._measurements = {}  # type: Dict[str, Set[str]]
-        self._fields = {}  # type: Dict[str, Set[Tuple[str, str]]]
+        self.over_budget = set()  # type: set[str]
+        self.routine = set()  # type: set[str]
+        self.without_twins = set()  # type: set[str]
+        self._whole = set()  # type: set[str]
+        self._measurements = {}  # type: dict[str, set[str]]
+        self._fields = {}  # type: dict[str, set[tuple[str, str]]]
 
     def count_whole(self, shard, is_routine=False):
         # type: (str, bool) -> None
@@ -35,18 +35,18 @@ class CountPlan(object):
             self.routine.add(shard)
 
     def count_measurements(self, shard, measurements):
-        # type: (str, Iterable[str]) -> None
+        # type: (str, t.Iterable[str]) -> None
         for measurement in measurements:
             self._measurements.setdefault(shard, set()).add(measurement)
 
     def count_fields(self, shard, fields):
-        # type: (str, Iterable[Tuple[str, str]]) -> None
+        # type: (str, t.Iterable[tuple[str, str]]) -> None
         """Count some fields of a shard, given as pairs of a measurement and a field."""
         for pair in fields:
             self._fields.setdefault(shard, set()).add(pair)
 
     def shards(self):
-        # type: () -> Set[str]
+        # type: () -> set[str]
         """Return a new set of the shards in which anything is counted."""
         return self._whole.union(self._measurements, self._fields)
 

@@ -19,9 +19,9 @@ import collections
 import io
 import os
 
+from ... import _annotations as t
 from ..._errors import FleetError
 from ..._host import files
-from ..._typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401
 from ..formats import column, encoding, keys
 from ..formats import shard as shards
 from ..formats.errors import parsing
@@ -30,7 +30,7 @@ from ..formats.outline import Outline
 from ..formats.protobuf import encode, encode_bytes, fields, last_values, values_of
 from ..storage.field_index import CHANGE_TYPE, FIELD, INDEX, LOG, MAGIC, MEASUREMENTS, NAME, TYPE, log_entries
 
-Fields = Dict[bytes, List[bytes]]  # the encoded fields by measurement, oldest first. A name can recur.
+Fields = t.Dict[bytes, t.List[bytes]]  # the encoded fields by measurement, oldest first. A name can recur.
 
 DELETE_MEASUREMENT = 1
 """A type of change. The other one adds a field."""
@@ -40,7 +40,7 @@ VALUE_TYPES = {1: encoding.FLOAT, 2: encoding.INTEGER, 3: encoding.STRING, 4: en
 
 
 def merge_logs(dirs, adds_unlogged=False, on_progress=lambda: None):
-    # type: (Dict[str, str], bool, Callable[[], None]) -> None
+    # type: (dict[str, str], bool, t.Callable[[], None]) -> None
     """Merge each shard's log into its index. dirs: the clone's "data" and "wal".
 
     adds_unlogged: also add the stored fields that neither file has. That reads every key of these shards.
@@ -66,7 +66,7 @@ def merge_logs(dirs, adds_unlogged=False, on_progress=lambda: None):
 
 
 def _replay(entries, measurements):
-    # type: (List[bytes], Fields) -> Set[bytes]
+    # type: (list[bytes], Fields) -> set[bytes]
     """Apply a log to the fields of an index. Return the measurements that gain a field after an unnamed deletion."""
     possibly_deleted = set()
     has_deletion = False
@@ -85,14 +85,14 @@ def _replay(entries, measurements):
 
 
 def _remove_empty_fields(measurements, names, dirs, path, on_progress):
-    # type: (Fields, Set[bytes], Dict[str, str], str, Callable[[], None]) -> None
+    # type: (Fields, set[bytes], dict[str, str], str, t.Callable[[], None]) -> None
     """Leave some measurements only the fields of which the shard stores values of the defined type."""
     try:
         stored = _stored_types(names, dirs, path, on_progress)
     except (FleetError, EnvironmentError):  # all fields stay, and the trial's comparison shows what that costs
         return
     for name in names:
-        kept = {}  # type: Dict[bytes, bytes]
+        kept = {}  # type: dict[bytes, bytes]
         for encoded_field in measurements[name]:
             field = last_values(encoded_field)
             if VALUE_TYPES[field[TYPE]] in stored[_without_escapes(name), field[NAME]]:
@@ -102,13 +102,13 @@ def _remove_empty_fields(measurements, names, dirs, path, on_progress):
 
 
 def _add_unlogged_fields(measurements, dirs, path, on_progress):
-    # type: (Fields, Dict[str, str], str, Callable[[], None]) -> None
+    # type: (Fields, dict[str, str], str, t.Callable[[], None]) -> None
     """Add the fields that have values but no definition.
 
     A server that has misread its log at its start truncates it at the next change, and keeps those fields only in memory.
     """
     type_numbers = {value_type: number for number, value_type in VALUE_TYPES.items()}
-    known = set()  # type: Set[Tuple[bytes, bytes]]
+    known = set()  # type: set[tuple[bytes, bytes]]
     for measurement, encoded_fields in measurements.items():
         known.update((measurement, last_values(field)[NAME]) for field in encoded_fields)
     try:
@@ -130,7 +130,7 @@ def _add_unlogged_fields(measurements, dirs, path, on_progress):
 
 
 def _has_only_known_fields(known, dirs, path, on_progress):
-    # type: (Set[Tuple[bytes, bytes]], Dict[str, str], str, Callable[[], None]) -> bool
+    # type: (set[tuple[bytes, bytes]], dict[str, str], str, t.Callable[[], None]) -> bool
     with parsing(path), Outline(dirs, path) as outline:
         for key, _parts in outline.columns():
             on_progress()
@@ -140,17 +140,17 @@ def _has_only_known_fields(known, dirs, path, on_progress):
 
 
 def _measurement_and_field(key):
-    # type: (bytes) -> Tuple[bytes, bytes]
+    # type: (bytes) -> tuple[bytes, bytes]
     series, _separator, field = key.partition(keys.SEPARATOR)
     measurement, _tags = keys.parse_series(keys.measurement_of(series))
     return measurement, field
 
 
 def _stored_types(names, dirs, path, on_progress):
-    # type: (Set[bytes], Dict[str, str], str, Callable[[], None]) -> Dict[Tuple[bytes, bytes], Set[int]]
+    # type: (set[bytes], dict[str, str], str, t.Callable[[], None]) -> dict[tuple[bytes, bytes], set[int]]
     """Return the types of the values that some measurements have in a shard, by measurement and field."""
     wanted = {_without_escapes(name) for name in names}
-    types = collections.defaultdict(set)  # type: Dict[Tuple[bytes, bytes], Set[int]]
+    types = collections.defaultdict(set)  # type: dict[tuple[bytes, bytes], set[int]]
     with parsing(path), shards.Shard(dirs, path) as shard:
         for key, parts in shard.columns():
             on_progress()
@@ -183,7 +183,7 @@ def _read_index(path):
 
 
 def _write_index(path, measurements, owner):
-    # type: (str, Fields, Dict[str, Any]) -> None
+    # type: (str, Fields, dict[str, t.Any]) -> None
     parts = [MAGIC]
     for name, known_fields in sorted(measurements.items()):
         latest = {last_values(field)[NAME]: field for field in known_fields}

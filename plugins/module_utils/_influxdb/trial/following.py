@@ -11,16 +11,16 @@ __metaclass__ = type
 import os
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.paths import unless_removed
 from ..._host.store import read_json
-from ..._typing import Any, Dict, Optional  # noqa: F401
 from .files import Files  # noqa: F401
 
 PAUSE = 0.05
 
 
 def follow(files, interval):
-    # type: (Files, float) -> Optional[Dict[str, Any]]
+    # type: (Files, float) -> t.Optional[dict[str, t.Any]]
     """Renew the lease until the trial has a result, and return that; or return its progress after the interval.
 
     Return None if the supervisor is gone.

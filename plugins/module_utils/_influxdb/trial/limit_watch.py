@@ -24,10 +24,10 @@ import resource
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
-from ..._typing import Dict, List, Optional, Tuple  # noqa: F401
 from . import resources
 from .service_limits import (
     ADDRESS_SPACE,
@@ -85,7 +85,7 @@ def _amount(kind, number):
 
 
 def attainable(limits):
-    # type: (Dict[Kind, Limit]) -> Dict[Kind, Limit]
+    # type: (dict[Kind, Limit]) -> dict[Kind, Limit]
     """Return the limits that a child process can get.
 
     This process's own hard limit on open files is raised as far as needed.
@@ -112,8 +112,8 @@ class LimitWatch(object):
     """
 
     def __init__(self, limits, memory, log):
-        # type: (Dict[Kind, Limit], int, str) -> None
-        self.unopened = {}  # type: Dict[str, str]
+        # type: (dict[Kind, Limit], int, str) -> None
+        self.unopened = {}  # type: dict[str, str]
         self._limits = {kind: limit for kind, limit in limits.items() if limit.soft != UNLIMITED}
         self._own_memory = memory
         self._log = log
@@ -121,7 +121,7 @@ class LimitWatch(object):
         self._data_bytes = 0  # the size of the server's data segment at the last check_use()
 
     def rlimits(self):
-        # type: () -> List[Tuple[int, float, float]]
+        # type: () -> list[tuple[int, float, float]]
         """Return each resource that the kernel limits, with its soft and hard limit."""
         return [(kind.rlimit, limit.soft, limit.hard) for kind, limit in self._limits.items() if kind in ENFORCED]
 
@@ -170,7 +170,7 @@ class LimitWatch(object):
                 raise LimitReached(kind, self._limits[kind], evidence)
 
     def check_connections(self, pid, live_pid):
-        # type: (int, Optional[int]) -> None
+        # type: (int, t.Optional[int]) -> None
         """Raise LimitReached if a started server has no descriptors left for the live server's connections."""
         if OPEN_FILES not in self._limits:
             return

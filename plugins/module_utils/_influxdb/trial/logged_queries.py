@@ -18,11 +18,11 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._clients import log_tail
 from ..._clients.usage import clean, client_name, listing, new_use
 from ..._http.connection import USER_AGENT
 from ..._text import plural
-from ..._typing import Any, Dict, Optional, Set  # noqa: F401
 from ..api.query import QueryFailed
 from ..clients import request_log, routes
 from .statements import QUOTED
@@ -47,11 +47,11 @@ class LoggedQueries(object):
 
     def __init__(self):
         # type: () -> None
-        self._by_shape = {}  # type: Dict[str, Logged]
-        self._gaps = set()  # type: Set[str]
+        self._by_shape = {}  # type: dict[str, Logged]
+        self._gaps = set()  # type: set[str]
 
     def read(self, usage):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         """Collect the queries of a usage's period, if it names a log."""
         if not usage.get("log"):
             return
@@ -89,10 +89,10 @@ class LoggedQueries(object):
         self._by_shape.setdefault(shape, Logged(text, set())).clients.add(client_name(client))
 
     def check(self, live, trial, version, outcome):
-        # type: (Any, Any, str, Any) -> None
+        # type: (t.Any, t.Any, str, t.Any) -> None
         """Add the results to an Outcome."""
-        clients_by_error = collections.defaultdict(set)  # type: Dict[str, Set[str]]
-        undecided = set()  # type: Set[str]
+        clients_by_error = collections.defaultdict(set)  # type: dict[str, set[str]]
+        undecided = set()  # type: set[str]
         passed = 0
         for query in self._by_shape.values():
             error = _new_error(live, trial, query.text)
@@ -115,7 +115,7 @@ class LoggedQueries(object):
 
 
 def _new_error(live, trial, logged):
-    # type: (Any, Any, str) -> Optional[str]
+    # type: (t.Any, t.Any, str) -> t.Optional[str]
     """Return why only the trial server cannot parse a query, "" if it can, or None if that is unknown."""
     text = PLACEHOLDER.sub(u"1", logged)
     text = PASSWORD_BEFORE_STATEMENT.sub(u"[REDACTED];", text)

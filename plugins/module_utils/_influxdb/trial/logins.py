@@ -28,12 +28,12 @@ import uuid
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._clients.usage import clean, served
 from ..._errors import name_list
 from ..._host.paths import os_path
 from ..._http.client import basic_auth
 from ..._text import plural
-from ..._typing import Any, Dict, FrozenSet, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL, read_metadata
 from ..api.query import QueryFailed, literal, quote, repeated
 from ..clients import routes
@@ -63,7 +63,7 @@ LiveRights = collections.namedtuple("LiveRights", ["needed", "granted"])
 
 
 def for_server(live, params):
-    # type: (Any, Dict[str, Any]) -> Any
+    # type: (t.Any, dict[str, t.Any]) -> t.Any
     """Return the check for the live server's version. Call this before the clone."""
     if params["bolt_path"]:
         return Authorizations(live, params["exclude"])
@@ -71,17 +71,17 @@ def for_server(live, params):
 
 
 def rights_in_use(metadata, usage, requires_login):
-    # type: (Dict[str, Any], Dict[str, Any], bool) -> Set[Right]
+    # type: (dict[str, t.Any], dict[str, t.Any], bool) -> set[Right]
     """Return the rights that clients need, and that the live server gives them.
 
     metadata: a result of read_metadata. usage: what the server's logs show of its clients; it may be empty.
     """
     databases = [database for database in metadata["databases"] if database["name"] != INTERNAL]
-    uses = []  # type: List[Dict[str, Any]]
+    uses = []  # type: list[dict[str, t.Any]]
     if usage:
         uses = served(usage)
     saw_all_clients = bool(usage.get("sources")) and not usage.get("gaps")
-    rights = set()  # type: Set[Right]
+    rights = set()  # type: set[Right]
     for user in metadata["users"]:
         granted = set(_granted(user, databases))
         if not saw_all_clients:
@@ -93,7 +93,7 @@ def rights_in_use(metadata, usage, requires_login):
 
 
 def _granted(user, databases):
-    # type: (Dict[str, Any], List[Dict[str, Any]]) -> Iterator[Right]
+    # type: (dict[str, t.Any], list[dict[str, t.Any]]) -> t.Iterator[Right]
     """Yield each right of a user, on one retention policy of each database that has any."""
     for database in databases:
         if not database["retention_policies"]:
@@ -104,7 +104,7 @@ def _granted(user, databases):
 
 
 def _used(user, use, databases, granted, requires_login):
-    # type: (Dict[str, Any], Dict[str, Any], List[Dict[str, Any]], Set[Right], bool) -> List[Right]
+    # type: (dict[str, t.Any], dict[str, t.Any], list[dict[str, t.Any]], set[Right], bool) -> list[Right]
     """Return the rights that one use needs. granted: the user's rights according to _granted."""
     if use["endpoint"] not in (routes.QUERY, routes.WRITE):  # the client findings cover the endpoints that need tokens
         return []
@@ -127,7 +127,7 @@ def _used(user, use, databases, granted, requires_login):
 
 
 def _places(databases, resource):
-    # type: (List[Dict[str, Any]], str) -> Iterator[Tuple[str, str]]
+    # type: (list[dict[str, t.Any]], str) -> t.Iterator[tuple[str, str]]
     """Yield the names of the database and policy that a use calls DATABASE/POLICY, or only DATABASE."""
     for database in databases:
         for policy in database["retention_policies"]:
@@ -138,12 +138,12 @@ def _places(databases, resource):
 
 
 def _may(user, action, database_name):
-    # type: (Dict[str, Any], str, str) -> bool
+    # type: (dict[str, t.Any], str, str) -> bool
     return bool(user["admin"]) or user["grants"].get(database_name) in (action, "ALL PRIVILEGES")
 
 
 def _has_grant(users, right):
-    # type: (List[Dict[str, Any]], Right) -> bool
+    # type: (list[dict[str, t.Any]], Right) -> bool
     """Return whether a right's user is an administrator, or has a grant for it.
 
     users: those of the API or of a meta.db, whose names are bytes on Python 2.
@@ -156,7 +156,7 @@ def _has_grant(users, right):
 
 
 def _has_policy(databases, right):
-    # type: (List[Dict[str, Any]], Right) -> bool
+    # type: (list[dict[str, t.Any]], Right) -> bool
     """Return whether the databases of a meta.db have the retention policy that a right refers to."""
     for database in databases:
         if to_text(database["name"]) == right.database:
@@ -173,7 +173,7 @@ def _meta_db(directory):
 
 
 def _any_policy(database):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return DEFAULT_POLICY if a database has one, or else the name of its first policy."""
     policies = database["retention_policies"]
     if any(policy["default"] for policy in policies):
@@ -183,7 +183,7 @@ def _any_policy(database):
 
 
 def _requires_login(params):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether a server refuses a query without credentials."""
     return send(params, "GET", "/query", {"q": "SHOW DATABASES"}).status in (401, 403)
 
@@ -192,7 +192,7 @@ class Users(object):
     """The users of 1.x, on a trial server of 1.x or 2.x."""
 
     def __init__(self, live, params):
-        # type: (Any, Dict[str, Any]) -> None
+        # type: (t.Any, dict[str, t.Any]) -> None
         self._live = live
         self._params = params
         self._error = ""  # why the check has no evidence
@@ -200,12 +200,12 @@ class Users(object):
         self._cloned_meta_db = b""
 
     def note_clone(self, dirs):
-        # type: (Dict[str, str]) -> None
+        # type: (dict[str, str]) -> None
         """Keep the clone's meta.db. Call this before the trial server starts. dirs: the clone's parts."""
         self._cloned_meta_db = _meta_db(dirs["meta"])
 
     def _granted_since_clone(self, rights):
-        # type: (List[Right]) -> List[Right]
+        # type: (list[Right]) -> list[Right]
         """Return those of some rights that the clone lacks only because of the moment at which it was made.
 
         That may have been between a REVOKE and a GRANT, or between a DROP and a CREATE.
@@ -234,7 +234,7 @@ class Users(object):
         return LiveRights(needed, granted)
 
     def check(self, trial, params, version, outcome):
-        # type: (Any, Dict[str, Any], str, Any) -> None
+        # type: (t.Any, dict[str, t.Any], str, t.Any) -> None
         """Try the rights on the trial server, and add the result to an Outcome. params: those of the trial server.
 
         This changes the trial server's passwords, so it must be its last use.
@@ -254,7 +254,7 @@ class Users(object):
             outcome.holds(plural(len(users), "login"))
 
     def _rights_to_try(self, outcome):
-        # type: (Any) -> List[Right]
+        # type: (t.Any) -> list[Right]
         """Return the first MAX_RIGHTS rights in use, and report the others as not checked."""
         # Writes come first: a client that may not write loses data.
         writes = sorted(right for right in self._before.needed if right.action == WRITE)
@@ -267,7 +267,7 @@ class Users(object):
         return rights[:MAX_RIGHTS]
 
     def _refused(self, trial, params, rights):
-        # type: (Any, Dict[str, Any], List[Right]) -> List[Right]
+        # type: (t.Any, dict[str, t.Any], list[Right]) -> list[Right]
         """Return the rights that the trial server refuses although the live server still gives them."""
         try:
             session = _Session(trial, params)
@@ -282,7 +282,7 @@ class Users(object):
         return [right for right in refused if right in still_needed and right not in granted_since_clone]
 
     def _add_unknown(self, version, outcome):
-        # type: (str, Any) -> None
+        # type: (str, t.Any) -> None
         """Report that the check has no evidence. That blocks only a conversion: nothing else rewrites the users."""
         question = "that the logins in use keep their rights on " + version
         if self._params["conversion"]:
@@ -292,9 +292,9 @@ class Users(object):
 
 
 def _sentences(rights):
-    # type: (List[Right]) -> List[str]
+    # type: (list[Right]) -> list[str]
     """Return what is refused in words, with one sentence for each user and action."""
-    databases = collections.defaultdict(set)  # type: Dict[Tuple[str, str], Set[str]]
+    databases = collections.defaultdict(set)  # type: dict[tuple[str, str], set[str]]
     for right in rights:
         databases[right.user, right.action].add(u'"{0}"'.format(right.database))
     sentences = []
@@ -311,12 +311,12 @@ class _Session(object):
     """Sends requests to a trial server as its users."""
 
     def __init__(self, trial, params):
-        # type: (Any, Dict[str, Any]) -> None
+        # type: (t.Any, dict[str, t.Any]) -> None
         self._trial = trial
         self._params = params
-        self._passwords = {}  # type: Dict[str, str]
+        self._passwords = {}  # type: dict[str, str]
         # A conversion turns each user into a v1 authorization, whose token is the user's name.
-        self._authorization_ids = {}  # type: Dict[str, str]
+        self._authorization_ids = {}  # type: dict[str, str]
         if params["conversion"]:
             listed = trial.get(V1_USERS, "authorizations", ("id", "token")).get("authorizations") or []
             self._authorization_ids = {to_text(record["token"]): record["id"] for record in listed}
@@ -346,7 +346,7 @@ class _Session(object):
         return is_served
 
     def _login(self, user):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return the headers that log a user in. The user gets a random password the first time."""
         if user not in self._passwords:
             password = uuid.uuid4().hex
@@ -380,7 +380,7 @@ class Authorizations(object):
     """The tokens and v1 authorizations of 2.x. excluded: the names of those whose loss is known."""
 
     def __init__(self, live, excluded):
-        # type: (Any, List[str]) -> None
+        # type: (t.Any, list[str]) -> None
         self._live = live
         # The cause to report if there is nothing to compare. The operator token, at least, should be listed.
         self._gap = "the running server lists no active token"
@@ -392,11 +392,11 @@ class Authorizations(object):
         self._before = {name: access for name, access in listed.items() if name not in excluded}
 
     def note_clone(self, _dirs):
-        # type: (Dict[str, str]) -> None
+        # type: (dict[str, str]) -> None
         """Do nothing. A token's permissions never change, so the two readings of the live server suffice."""
 
     def check(self, trial, _params, version, outcome):
-        # type: (Any, Dict[str, Any], str, Any) -> None
+        # type: (t.Any, dict[str, t.Any], str, t.Any) -> None
         """Compare the trial server's authorizations with those of the live one, and add the result to an Outcome."""
         if not self._before:
             outcome.not_checked("that tokens keep their rights on " + version, self._gap)
@@ -414,7 +414,7 @@ class Authorizations(object):
 
 
 def _bucket_access(api):
-    # type: (Any) -> Dict[str, int]
+    # type: (t.Any) -> dict[str, int]
     """Return a hash of the permissions on buckets of each active authorization, by its name."""
     access = {}
     for bucket, path in AUTHORIZATIONS.items():
@@ -428,7 +428,7 @@ def _bucket_access(api):
 
 
 def _bucket_permissions(record):
-    # type: (Dict[str, Any]) -> FrozenSet[Tuple[str, Optional[str], Optional[str]]]
+    # type: (dict[str, t.Any]) -> frozenset[tuple[str, t.Optional[str], t.Optional[str]]]
     """Return the action, organization and bucket of each of an authorization's permissions on buckets."""
     permissions = set()
     for permission in record.get("permissions") or ():

@@ -11,7 +11,6 @@ __metaclass__ = type
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._evidence import not_checked, unknown
-from ..._typing import Dict, List  # noqa: F401
 
 
 class Outcome(object):
@@ -19,8 +18,8 @@ class Outcome(object):
 
     def __init__(self):
         # type: () -> None
-        self.passed = []  # type: List[str]
-        self.findings = []  # type: List[Dict[str, str]]
+        self.passed = []  # type: list[str]
+        self.findings = []  # type: list[dict[str, str]]
 
     def holds(self, subject):
         # type: (str) -> None
@@ -43,7 +42,7 @@ class Outcome(object):
         self._add(not_checked(to_native(question), to_native(cause)))
 
     def _add(self, finding):
-        # type: (Dict[str, str]) -> None
+        # type: (dict[str, str]) -> None
         if finding not in self.findings:  # a start may be repeated
             self.findings.append(finding)
 

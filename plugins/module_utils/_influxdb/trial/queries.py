@@ -27,8 +27,8 @@ from numbers import Number
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.job import monotonic
-from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Tuple  # noqa: F401
 from ..api.query import TimedOut
 from ..api.timestamps import BILLION
 from .spool import Spool
@@ -69,7 +69,7 @@ class Reading(object):
     """
 
     def __init__(self, rows=(), seconds=0.0, error="", is_unfinished=False):
-        # type: (Iterable[Row], float, str, bool) -> None
+        # type: (t.Iterable[Row], float, str, bool) -> None
         self.rows = sorted(rows)
         self.error = error
         self.is_unfinished = is_unfinished
@@ -78,7 +78,7 @@ class Reading(object):
 
 
 def read(api, query):
-    # type: (Any, Query) -> Reading
+    # type: (t.Any, Query) -> Reading
     """Run a query on a clone. Raises FleetError."""
     begun = monotonic()
     rows = []
@@ -90,7 +90,7 @@ def read(api, query):
 
 
 def _rows(tables):
-    # type: (Iterable[Dict[str, Any]]) -> Iterator[Row]
+    # type: (t.Iterable[dict[str, t.Any]]) -> t.Iterator[Row]
     """Yield the comparable form of each row of a response."""
     for table in tables:
         tags = table.get("tags") or {}
@@ -104,7 +104,7 @@ def _rows(tables):
 
 
 def _row(series, column_names, cells):
-    # type: (str, Any, Dict[str, Any]) -> Row
+    # type: (str, t.Any, dict[str, t.Any]) -> Row
     exact = []
     numbers = []
     columns = []
@@ -126,12 +126,12 @@ def _row(series, column_names, cells):
 
 
 def _rounded_text(value):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     return "{0:.10g}".format(value) if isinstance(value, float) else json.dumps(value)
 
 
 def _is_close(left, right):
-    # type: (Any, Any) -> bool
+    # type: (t.Any, t.Any) -> bool
     """Return whether two numbers are equal, but for the last digits of a float.
 
     These depend on the order in which the server adds.
@@ -142,7 +142,7 @@ def _is_close(left, right):
 
 
 def unmatched(left, right):
-    # type: (List[Row], List[Row]) -> Tuple[List[Row], List[Row]]
+    # type: (list[Row], list[Row]) -> tuple[list[Row], list[Row]]
     """Return the rows of two sorted lists that have no counterpart in the other."""
     only_left = []
     only_right = []
@@ -161,7 +161,7 @@ def unmatched(left, right):
 
 
 def of_operator(entries, now, seconds):
-    # type: (List[Dict[str, Any]], float, float) -> List[Query]
+    # type: (list[dict[str, t.Any]], float, float) -> list[Query]
     """Return the queries for the module's option, with time ranges that end shortly before now."""
     end = int(now - LATENESS) * BILLION
     queries = []
@@ -183,7 +183,7 @@ class Comparison(object):
     def __init__(self, query, reading):
         # type: (Query, Reading) -> None
         self.query = query
-        self.record = {"name": query.name, "live": reading.facts, "trial": NOT_RUN}  # type: Dict[str, Any]
+        self.record = {"name": query.name, "live": reading.facts, "trial": NOT_RUN}  # type: dict[str, t.Any]
         self._digest = reading.digest
         if reading.is_unfinished:
             self.record["result"] = UNFINISHED
@@ -206,7 +206,7 @@ class Comparison(object):
             self.record["result"] = SAME
 
     def confirm(self, again, new_rows):
-        # type: (Reading, List[Row]) -> None
+        # type: (Reading, list[Row]) -> None
         """Decide with a second reading of the running version."""
         only_running, only_new = unmatched(again.rows, new_rows)
         if again.error:
@@ -222,7 +222,7 @@ class Comparison(object):
 
 
 def compare(comparisons, running, new, directory, on_result):
-    # type: (List[Comparison], Any, Any, str, Callable[[], None]) -> None
+    # type: (list[Comparison], t.Any, t.Any, str, t.Callable[[], None]) -> None
     """Give each comparison its result, and call on_result after each.
 
     running, new: a closed QueryServer each. directory: for temporary files.
@@ -237,7 +237,7 @@ def compare(comparisons, running, new, directory, on_result):
 
 
 def _read_new(comparisons, new, on_result):
-    # type: (List[Comparison], Any, Callable[[], None]) -> Iterator[Tuple[int, List[Row]]]
+    # type: (list[Comparison], t.Any, t.Callable[[], None]) -> t.Iterator[tuple[int, list[Row]]]
     """Run the queries with the new version, and yield the number and the rows of each that seems to differ."""
     for number, comparison in enumerate(comparisons):
         if not comparison.is_open():
@@ -251,7 +251,7 @@ def _read_new(comparisons, new, on_result):
 
 
 def give_up(pending, cause, outcome):
-    # type: (Mapping[str, Any], str, Any) -> None
+    # type: (t.Mapping[str, t.Any], str, t.Any) -> None
     """Add to an Outcome that queries could not run. Those that the operator has asked for then block the change.
 
     pending: of_operator says whether there are such, and continuous is the question that the others leave open.
@@ -264,7 +264,7 @@ def give_up(pending, cause, outcome):
 
 
 def why_unfinished(record):
-    # type: (Mapping[str, Any]) -> str
+    # type: (t.Mapping[str, t.Any]) -> str
     """Return the cause of the result UNFINISHED."""
     if record["live"]["error"]:
         return "no result from the running version on a clone: {0}".format(record["live"]["error"])
@@ -273,7 +273,7 @@ def why_unfinished(record):
 
 
 def _example(rows):
-    # type: (List[Row]) -> str
+    # type: (list[Row]) -> str
     """Return the text of the row that is first in the alphabet, or ""."""
     if not rows:
         return ""

@@ -11,9 +11,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
 from ..._host.job import monotonic
-from ..._typing import Any, Callable, Dict, Optional  # noqa: F401
 from ..api.query import TimedOut
 from ..server.rehearsal import Exited
 from ..v2.api2 import connect
@@ -31,12 +31,12 @@ class QueryServer(object):
     """
 
     def __init__(self, prepare, start, version=None):
-        # type: (Callable[[], Any], Callable[[Any], Dict[str, Any]], Any) -> None
+        # type: (t.Callable[[], t.Any], t.Callable[[t.Any], dict[str, t.Any]], t.Any) -> None
         self._prepare = prepare
         self._start = start
         self._version = version
-        self._server = None  # type: Any
-        self._options = {}  # type: Dict[str, Any]
+        self._server = None  # type: t.Any
+        self._options = {}  # type: dict[str, t.Any]
         self.start_error = ""
 
     def read(self, query):
@@ -53,7 +53,7 @@ class QueryServer(object):
             return self._failed(error, monotonic() - begun)
 
     def client(self, seconds):
-        # type: (float) -> Any
+        # type: (float) -> t.Any
         """Return a client with a timeout. Raises FleetError."""
         self.open()
         if self.start_error:
@@ -98,7 +98,7 @@ class QueryServer(object):
         return Reading((), seconds, _cause(error))
 
     def _ending(self):
-        # type: () -> Optional[FleetError]
+        # type: () -> t.Optional[FleetError]
         """Return why the server has ended, or None if it runs."""
         try:
             self._server.ensure_running(CRASH_SECONDS)
@@ -108,7 +108,7 @@ class QueryServer(object):
 
 
 def _cause(error):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return an error without the statement and without a remedy."""
     if isinstance(error, EnvironmentError):
         return str(error)

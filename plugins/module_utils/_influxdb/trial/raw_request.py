@@ -13,11 +13,11 @@ import contextlib
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._http.connection import USER_AGENT
 from ..._http.ready import Probe
 from ..._stdlib import HTTPException
-from ..._typing import Any, Callable, Dict, Optional  # noqa: F401
 from ..api.query import encode_form
 
 MAX_BYTES = 1 << 16
@@ -25,7 +25,7 @@ Response = collections.namedtuple("Response", ["status", "text"])
 
 
 def send(params, method, path, query=None, body=None, headers=None):
-    # type: (Dict[str, Any], str, str, Optional[Dict[str, Any]], Optional[bytes], Optional[Dict[str, str]]) -> Response
+    # type: (dict[str, t.Any], str, str, t.Optional[dict[str, t.Any]], t.Optional[bytes], t.Optional[dict[str, str]]) -> Response
     """Return the status and the first MAX_BYTES of a response. Raises FleetError if there is none.
 
     params: the options url, certificate and timeout.
@@ -37,7 +37,7 @@ def send(params, method, path, query=None, body=None, headers=None):
 
 
 def send_through(connect, address, method, path, body=None, headers=None):
-    # type: (Callable[[], Any], str, str, str, Optional[bytes], Optional[Dict[str, str]]) -> Response
+    # type: (t.Callable[[], t.Any], str, str, str, t.Optional[bytes], t.Optional[dict[str, str]]) -> Response
     """Like send(), over the connection that connect() returns. address names the server in an error."""
     all_headers = {"User-Agent": USER_AGENT, "Connection": "close"}
     all_headers.update(headers or {})

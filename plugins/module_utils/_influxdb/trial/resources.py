@@ -20,11 +20,11 @@ __metaclass__ = type
 import collections
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.memory import node_memory
 from ..._host.paths import free_space, path_text
 from ..._host.procfs import numbers, read_text
-from ..._typing import Any, Dict, Optional  # noqa: F401
 from ..snapshot import mirror, placement
 
 MIB = 1 << 20
@@ -43,7 +43,7 @@ def size(number):
 
 
 def process_memory(pid):
-    # type: (Optional[int]) -> int
+    # type: (t.Optional[int]) -> int
     """Return the resident and swapped bytes of a process, or 0 if there is no such process."""
     if not pid:
         return 0
@@ -84,13 +84,13 @@ def memory_limit(requested, production, available, reserve):
 
 
 def disk_reserve(disk):
-    # type: (Dict[str, int]) -> int
+    # type: (dict[str, int]) -> int
     """Return the bytes of a disk that are reserved for production. disk: a result of free_space."""
     return int(max(DISK_RESERVE, min(LARGEST_DISK_RESERVE, disk["total"] // 10)))
 
 
 def disk_plan(dirs, storage, work_dir, package_bytes, must_fit=True, copies_all=False):
-    # type: (Dict[str, str], str, str, int, bool, bool) -> Dict[str, Any]
+    # type: (dict[str, str], str, str, int, bool, bool) -> dict[str, t.Any]
     """Return the snapshot's mode and the bytes needed. Raises FleetError if a disk lacks them."""
     snapshot_plan = placement.plan(dirs, storage)
     if copies_all:
@@ -104,7 +104,7 @@ def disk_plan(dirs, storage, work_dir, package_bytes, must_fit=True, copies_all=
 
 
 def require_space(needs):
-    # type: (Dict[str, int]) -> None
+    # type: (dict[str, int]) -> None
     """Raise FleetError unless the bytes for each path fit on its disk, beside the reserve."""
     for path in sorted(needs):
         disk = free_space(path)
@@ -123,7 +123,7 @@ def require_space(needs):
 
 
 def shortage(*paths):
-    # type: (*str) -> Optional[Abort]
+    # type: (*str) -> t.Optional[Abort]
     """Return why a running trial must give way to production, or None. paths: those whose disks are checked."""
     memory = node_memory()
     if memory.available < memory.reserve // 2:

@@ -11,9 +11,9 @@ __metaclass__ = type
 import contextlib
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._host import execution, files, procfs
 from ..._runtime.current import runtime
-from ..._typing import Any, Dict, Iterator  # noqa: F401
 from . import resources
 
 PROCESS_NAME = "trial-running"
@@ -22,7 +22,7 @@ PROCESS_NAME = "trial-running"
 
 @contextlib.contextmanager
 def copied(params, directory):
-    # type: (Dict[str, Any], str) -> Iterator[str]
+    # type: (dict[str, t.Any], str) -> t.Iterator[str]
     """Yield the program for a launcher: a copy under PROCESS_NAME, unless an image has it."""
     program = runtime().program_of(params["program"], lambda: _copy(params, directory))
     with execution.runnable(program) as binary:
@@ -30,7 +30,7 @@ def copied(params, directory):
 
 
 def _copy(params, directory):
-    # type: (Dict[str, Any], str) -> str
+    # type: (dict[str, t.Any], str) -> str
     source = _path(params)
     if not os.path.isfile(source):  # only the queries need it, and their server's start reports that
         return source
@@ -44,7 +44,7 @@ def _copy(params, directory):
 
 
 def _path(params):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return the file that the live process runs. If that is gone or is a wrapper, return the installed binary."""
     executable = procfs.try_inspect(params["process"], "exe", os.readlink) or ""
     if os.path.basename(executable) == os.path.basename(params["program"]):

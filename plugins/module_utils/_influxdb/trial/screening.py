@@ -16,8 +16,8 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.paths import os_path
-from ..._typing import Any, Dict, Iterable, List  # noqa: F401
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
 from ..formats.shard import is_tsi1, wal_bytes
@@ -35,19 +35,19 @@ class Screening(Job):
     """
 
     def __init__(self, params, shards):
-        # type: (Dict[str, Any], Iterable[str]) -> None
+        # type: (dict[str, t.Any], t.Iterable[str]) -> None
         super(Screening, self).__init__(params)
         self._live_path_by_id = {os.path.basename(shard): shard for shard in shards}
         self._sampling = Sampling(self, params["served_shards"])
         self.pause = 0
 
     def shards(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         wanted = [path for path in self.listed_shards() if os.path.basename(path) in self._live_path_by_id]
         return [path for path in wanted if self._is_stored(path)]
 
     def shards_of(self, policy):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return all shards of a retention policy, because its tags may be only in those that are not probed."""
         paths = [path for path in self.listed_shards() if os.path.dirname(path) == policy]
         return sorted(path for path in paths if self._is_stored(path))
@@ -61,7 +61,7 @@ class Screening(Job):
         return os.path.isdir(os.path.join(self.dirs["data"], os_path(path)))
 
     def shard(self, task):
-        # type: (Any) -> Dict[str, Any]
+        # type: (t.Any) -> dict[str, t.Any]
         """Probe a shard, and return whether it has "passed", and whether it is "served" without any failure."""
         # The measurements that the live server does not fully serve either are counted anyway.
         known_unserved = self.params["unserved"].get(self._live_path(task.path), ())
@@ -85,7 +85,7 @@ class Screening(Job):
         return is_tsi1(os.path.join(self.dirs["data"], path))
 
     def policy(self, task):
-        # type: (Any) -> Dict[str, Any]
+        # type: (t.Any) -> dict[str, t.Any]
         """Query the tags of a retention policy if the check has deferred that."""
         probed_shard = next(path for path in self.planned_shards() if os.path.dirname(path) == task.path)
         live_policy = os.path.dirname(self._live_path(probed_shard))
@@ -97,7 +97,7 @@ class Screening(Job):
         return {"with_right_tags": live_policy}
 
     def end(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return as "failed" the shards that must be counted after all, and as "served" those without any failure.
 
         "tags_passed" has the retention policies whose tags select only their own series.

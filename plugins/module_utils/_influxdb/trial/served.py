@@ -26,10 +26,10 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import name_list
 from ..._host.paths import os_path, path_text
 from ..._text import plural
-from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..api.query import QueryFailed
 from ..formats import integrity
@@ -68,7 +68,7 @@ class Mismatch(collections.namedtuple("Mismatch", ["live", "trial"])):
         return int(self.live.values - self.trial.values)
 
     def after(self, live):
-        # type: (Tally) -> Optional[Mismatch]
+        # type: (Tally) -> t.Optional[Mismatch]
         """Return the mismatch after another reading of the live server, or None if clients may explain it."""
         later = Mismatch(live, self.trial)
         if later == self:
@@ -81,7 +81,7 @@ class Mismatch(collections.namedtuple("Mismatch", ["live", "trial"])):
 
 
 def _stored_shards(dirs):
-    # type: (Dict[str, str]) -> Set[str]
+    # type: (dict[str, str]) -> set[str]
     """Return the shards with user data that have a directory."""
     paths = [to_native(path_text(path)) for path in find(dirs["data"])]
     return {path for path in paths if not path.startswith(INTERNAL + os.sep)}
@@ -96,7 +96,7 @@ class Served(object):
     """
 
     def __init__(self, api, dirs, params, directory):
-        # type: (Any, Dict[str, str], Dict[str, Any], str) -> None
+        # type: (t.Any, dict[str, str], dict[str, t.Any], str) -> None
         self.rounds = 0
         self._last_round = ROUNDS
         self._api = api
@@ -115,7 +115,7 @@ class Served(object):
         self._live_values = 0  # in the shards that are counted whole
 
     def _comparable_shards(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the selection of each shard whose queries read no damaged shard."""
         if self._level == "metadata":
             return {}
@@ -133,7 +133,7 @@ class Served(object):
         return self._mismatches.length == 0 and not self._plan.shards()
 
     def count_too(self, shards):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """Count further shards in the next round. Their differences get as many confirmations as the others."""
         for shard in shards:
             self._plan.count_whole(shard)
@@ -142,14 +142,14 @@ class Served(object):
         self.uncounted.difference_update(shards)
 
     def read_live(self, report):
-        # type: (Callable[[int, int], None]) -> None
+        # type: (t.Callable[[int, int], None]) -> None
         """Begin a round. report: receives the number of shards that are counted so far, and that of all."""
         self._live_readings = Spool(self._directory, self._read_live(report))
         self.uncounted.update(self._counter.partial)
         self._over_budget.update(self._counter.sparse)
 
     def _read_live(self, report):
-        # type: (Callable[[int, int], None]) -> Iterator[LiveReading]
+        # type: (t.Callable[[int, int], None]) -> t.Iterator[LiveReading]
         for query, result in self._counter.take(self._plan, report):
             if query.shard not in self.uncounted and query.shard not in self._counter.partial:
                 self._live_values += sum(tally.values for tally in result.values())
@@ -161,7 +161,7 @@ class Served(object):
                 yield LiveReading(query, further_result, names)
 
     def _further_queries(self):
-        # type: () -> Iterator[Tuple[Any, Optional[List[Any]]]]
+        # type: () -> t.Iterator[tuple[t.Any, t.Optional[list[t.Any]]]]
         """Yield the queries of a round besides those of its plan, each with the names in question."""
         if self.rounds == 0 and not self._params["conversion"]:  # a conversion checks the metadata itself
             yield Metadata(self._params["exclude"]), None
@@ -171,7 +171,7 @@ class Served(object):
                 yield query, list(by_name)
 
     def unneeded_shards(self):
-        # type: () -> Set[str]
+        # type: () -> set[str]
         """Return the shards that the next trial server can do without."""
         if self.rounds == 0:
             return set()
@@ -183,7 +183,7 @@ class Served(object):
         return {shard for shard, selection in listed_shards(self._api).items() if not overlaps_any(selection, needed)}
 
     def compare(self, trial):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         """End a round: read the trial server, and keep the mismatches that the live server's readings confirm."""
         # The live server has no values of the fields that it does not list.
         unlisted = (LiveReading(query, {}, names=None) for query in self._counter.unlisted(self._plan, trial))
@@ -205,12 +205,12 @@ class Served(object):
             self._keep(self._polled())
 
     def _keep(self, results):
-        # type: (Iterable[Mismatches]) -> None
+        # type: (t.Iterable[Mismatches]) -> None
         """Replace the current mismatches. The results may still be reading them."""
         self._mismatches = Spool(self._directory, (result for result in results if result.by_name))
 
     def _compared(self, trial, live):
-        # type: (Any, LiveReading) -> Dict[Any, Mismatch]
+        # type: (t.Any, LiveReading) -> dict[t.Any, Mismatch]
         """Return the mismatches between a reading of the live server and the trial server's result."""
         query = live.query
         # Before 2.4, a bucket has no mapping of its own.
@@ -239,7 +239,7 @@ class Served(object):
         return mismatches
 
     def _polled(self):
-        # type: () -> Iterator[Mismatches]
+        # type: () -> t.Iterator[Mismatches]
         """Yield the mismatches that remain after another reading of the live server."""
         for query, by_name in self._mismatches:
             result = self._counter.read(query)
@@ -253,9 +253,9 @@ class Served(object):
             yield Mismatches(query, remaining)
 
     def _differences(self):
-        # type: () -> List[Difference]
+        # type: () -> list[Difference]
         """Return the mismatches, grouped by shard and measurement. Losses come first."""
-        grouped = {}  # type: Dict[Tuple[bool, str, str], Difference]
+        grouped = {}  # type: dict[tuple[bool, str, str], Difference]
         for query, by_name in self._mismatches:
             for name, mismatch in sorted(by_name.items()):
                 is_surplus = mismatch.missing < 0
@@ -267,7 +267,7 @@ class Served(object):
         return [grouped[group] for group in sorted(grouped)]
 
     def record(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the comparison record, with the further items that influxdb_trial documents."""
         differences = self._differences()
         lost = [difference for difference in differences if difference.missing >= 0]
@@ -300,7 +300,7 @@ class Served(object):
         }
 
     def _unopened(self, shards):
-        # type: (Set[str]) -> List[str]
+        # type: (set[str]) -> list[str]
         """Return those of some shards that the live server is known not to have open."""
         if not shards:
             return []
@@ -312,14 +312,14 @@ class Served(object):
         return sorted(shard for shard in shards if integrity.unopened(directories[shard]))
 
     def add_gaps(self, outcome):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         """Note what the comparison has left out by design. The record's skipped has the queries that failed."""
         if self._level == "metadata":
             outcome.not_checked("that the trial server serves the same values", "the verification level is metadata")
             return
 
         def add_gap(names, question, cause):
-            # type: (Set[str], str, str) -> None
+            # type: (set[str], str, str) -> None
             if names:
                 outcome.not_checked(question.format(name_list(sorted(names), 3)), cause)
 
@@ -340,12 +340,12 @@ class Served(object):
         add_gap(self._unreached_shards(), "the shards {0} in the trial", why_unreached)
 
     def _unreached_shards(self):
-        # type: () -> Set[str]
+        # type: () -> set[str]
         """Return the shards that had files when the trial began, still have some, and were not compared."""
         return {shard for shard in self._stored.difference(self._shards) if storage_files(self._dirs, os_path(shard))}
 
     def _sentence(self, differences):
-        # type: (List[Difference]) -> str
+        # type: (list[Difference]) -> str
         """Return the summary of the comparison."""
         if differences:
             return plural(len(differences), "difference") + " from the live server"
@@ -368,7 +368,7 @@ class Difference(object):
     """
 
     def __init__(self, query, first, is_partial):
-        # type: (Any, Any, bool) -> None
+        # type: (t.Any, t.Any, bool) -> None
         self.is_partial = is_partial
         self.is_metadata = query.is_metadata
         self.shard = query.shard

@@ -19,6 +19,7 @@ __metaclass__ = type
 import os
 import signal
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.command import PATH
 from ..._host.files import ownership, remove_entry
@@ -26,7 +27,6 @@ from ..._host.job import monotonic
 from ..._host.procfs import read_text
 from ..._runtime.current import runtime
 from ..._runtime.host import Limits
-from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..conversion.shards import make_owned
 from ..server import rehearsal
 from ..v2 import settings, translation
@@ -65,7 +65,7 @@ ISOLATED = {
 
 
 def environment(unit, home, config):
-    # type: (Dict[str, str], str, str) -> Dict[str, str]
+    # type: (dict[str, str], str, str) -> dict[str, str]
     """Return the unit's variables with the overrides of a trial of 1.x. config: the text of the configuration."""
     environ = dict(unit, PATH=PATH, HOME=home, TMPDIR=home)
     environ.update(rehearsal.isolating_environment(home))
@@ -90,7 +90,7 @@ class Server(rehearsal.Sandbox):
     """
 
     def __init__(self, binary, params, home, memory_limit, service_limits=None):
-        # type: (str, Dict[str, Any], str, int, Optional[Dict[Any, Any]]) -> None
+        # type: (str, dict[str, t.Any], str, int, t.Optional[dict[t.Any, t.Any]]) -> None
         remove_entry(home)
         os.mkdir(home, 0o700)
         super(Server, self).__init__(binary, params["user"], params["service"], home)
@@ -109,14 +109,14 @@ class Server(rehearsal.Sandbox):
             self.launch(arguments, environ, limits)
 
     def _invocation(self, home):
-        # type: (str) -> Tuple[List[str], Dict[str, str]]
+        # type: (str) -> tuple[list[str], dict[str, str]]
         """Return the arguments and the environment. home: the server's directory, as it reaches it."""
         config = self.config(self._params["config"])
         environ = environment(self._service_variables(), home, read_text(config))
         return ["-config", self._as_reached(config, home)], environ
 
     def _service_variables(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the variables that the real start will have."""
         return self.variables(rehearsal.service_environment(self._params))
 
@@ -132,7 +132,7 @@ class Server(rehearsal.Sandbox):
             self.process.wait()
 
     def await_start(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Wait until the server is up, and return its url and startup_seconds. Raises FleetError."""
         begun = monotonic()
         timeout = self._params["ready_timeout"]
@@ -176,7 +176,7 @@ class Server2(Server):
     is_up = listens = rehearsal.V2_ADDRESS
 
     def __init__(self, binary, params, home, memory_limit, service_limits=None):
-        # type: (str, Dict[str, Any], str, int, Optional[Dict[Any, Any]]) -> None
+        # type: (str, dict[str, t.Any], str, int, t.Optional[dict[t.Any, t.Any]]) -> None
         super(Server2, self).__init__(binary, params, home, memory_limit, service_limits)
         self.v1_dirs = self.dirs
         engine_dir = os.path.join(home, "engine")
@@ -194,7 +194,7 @@ class Server2(Server):
         return self._ping_shows_start(scheme, self._params["certificate"], timeout)
 
     def _invocation(self, home):
-        # type: (str) -> Tuple[List[str], Dict[str, str]]
+        # type: (str) -> tuple[list[str], dict[str, str]]
         if self._params["conversion"]:
             self.copy(self._params["config"], "config.toml")
             environ = {settings.CONFIG_PATH: os.path.join(home, "config.toml")}

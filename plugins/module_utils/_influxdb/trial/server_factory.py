@@ -14,10 +14,10 @@ __metaclass__ = type
 import collections
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.files import remove_entry
 from ..._host.paths import path_text
 from ..._host.store import make_dir
-from ..._typing import Any, Dict, Set  # noqa: F401
 from ..conversion.conversion import Conversion
 from ..snapshot import snapshot
 from . import clone, field_log
@@ -34,7 +34,7 @@ class ServerFactory(object):
     """params: the options of influxdb_trial. storage: the directory for the clones. memory_limit: in bytes."""
 
     def __init__(self, params, storage, memory_limit):
-        # type: (Dict[str, Any], str, int) -> None
+        # type: (dict[str, t.Any], str, int) -> None
         self._params = params
         self._running_params = dict(params, conversion=None, earlier_bolt=None)
         self._running_params["config"] = params["running_config"] or params["config"]
@@ -45,7 +45,7 @@ class ServerFactory(object):
         self._source = self._live_dirs
 
     def freeze(self, unneeded):
-        # type: (Set[str]) -> None
+        # type: (set[str]) -> None
         """Take one snapshot, without some shards, from which all further clones are made."""
         remove_entry(self._home)
         directory = os.path.join(self._storage, "frozen")
@@ -64,14 +64,14 @@ class ServerFactory(object):
         return server
 
     def new_version(self, binary, service_limits=None, unneeded=(), around_wal=None, adds_unlogged=False):
-        # type: (str, Any, Any, Any, bool) -> Prepared
+        # type: (str, t.Any, t.Any, t.Any, bool) -> Prepared
         """Return a server whose data is converted or downgraded as the real change would do.
 
         unneeded and around_wal are for clone.clone(), and adds_unlogged is for field_log.merge_logs().
         """
         params = self._params
         server_class = Server2 if params["bolt_path"] or params["conversion"] else Server
-        server = server_class(binary, params, self._home, self._memory_limit, service_limits)  # type: Any
+        server = server_class(binary, params, self._home, self._memory_limit, service_limits)  # type: t.Any
         dirs = server.v1_dirs if params["conversion"] else server.dirs
         self._clone(dirs, params, unneeded, around_wal)
         if params["conversion"]:
@@ -82,13 +82,13 @@ class ServerFactory(object):
         return Prepared(server, dirs, converted=None)
 
     def _clone(self, dirs, params, unneeded, around_wal=None):
-        # type: (Dict[str, str], Dict[str, Any], Any, Any) -> None
+        # type: (dict[str, str], dict[str, t.Any], t.Any, t.Any) -> None
         clone.clone(self._source, dirs, unneeded, around_wal)
         if "bolt" in dirs:
             clone.clone_bolt(self._source["bolt"], dirs["bolt"], params)
 
     def _convert(self, server, binary):
-        # type: (Any, str) -> Dict[str, str]
+        # type: (t.Any, str) -> dict[str, str]
         """Convert a server's clone of 1.x to 2.x, and return the new name of each DATABASE/POLICY."""
         # Each round converts afresh, and must find nothing of the previous one.
         records = os.path.join(self._storage, "conversion")
@@ -102,6 +102,6 @@ class ServerFactory(object):
 
 
 def options_of(dirs):
-    # type: (Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str]) -> dict[str, str]
     """Return the module options that name some parts."""
     return {snapshot.option(part): path_text(path) for part, path in dirs.items()}

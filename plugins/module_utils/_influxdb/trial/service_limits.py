@@ -21,11 +21,11 @@ import os
 import re
 import resource
 
+from ... import _annotations as t  # noqa: F401
 from ..._host import procfs, unit_files
 from ..._host.command import run_command
 from ..._packages.queries import read_only_manager
 from ..._runtime.current import runtime
-from ..._typing import Any, Callable, Dict, List, Optional, Sequence  # noqa: F401
 
 UNLIMITED = float("inf")
 SYSTEMD_UNLIMITED = 2**63 - 1
@@ -71,9 +71,9 @@ class ServiceLimits(object):
     """
 
     def __init__(self, params, package_dir, is_packaged, run=run_command, root=""):
-        # type: (Dict[str, Any], Optional[str], Callable[[str], bool], Callable[[List[str]], Any], str) -> None
-        self.by_kind = {}  # type: Dict[Kind, Limit]
-        self.gaps = []  # type: List[str]
+        # type: (dict[str, t.Any], t.Optional[str], t.Callable[[str], bool], t.Callable[[list[str]], t.Any], str) -> None
+        self.by_kind = {}  # type: dict[Kind, Limit]
+        self.gaps = []  # type: list[str]
         self._params = params
         self._package_dir = package_dir
         self._is_packaged = is_packaged
@@ -113,12 +113,12 @@ class ServiceLimits(object):
         self._read_script(script, init_script, variables)
 
     def _show(self, unit):
-        # type: (List[str]) -> Dict[str, List[str]]
+        # type: (list[str]) -> dict[str, list[str]]
         """Return the properties of a unit, or without one those of systemd."""
         return unit_files.properties(self._run(["systemctl", "show"] + unit).out)
 
     def _after_change(self, path, packaged_names):
-        # type: (str, List[str]) -> str
+        # type: (str, list[str]) -> str
         """Return the file that has the content which a path will have after the change.
 
         packaged_names: how its path in a package may end.
@@ -134,7 +134,7 @@ class ServiceLimits(object):
         return path
 
     def _read_unit(self, shown):
-        # type: (Dict[str, List[str]]) -> None
+        # type: (dict[str, list[str]]) -> None
         """Apply systemd's defaults, the directives of a unit, and the ulimit commands of its start script."""
         unit = unit_files.value(shown, "Id")
         main_files = unit_files.fragment(shown, self._root)
@@ -181,7 +181,7 @@ class ServiceLimits(object):
         return path if is_small and _is_script(path) else ""
 
     def _read_default(self, kind, defaults, shown):
-        # type: (Kind, Dict[str, List[str]], Dict[str, List[str]]) -> None
+        # type: (Kind, dict[str, list[str]], dict[str, list[str]]) -> None
         """Set what applies without a directive. defaults: the properties of systemd. shown: those of the unit."""
         if kind == MEMORY:  # only a directive limits it
             return
@@ -200,7 +200,7 @@ class ServiceLimits(object):
             self._read_process([kind])
 
     def _read_directives(self, kind, files, unit):
-        # type: (Kind, List[UnitFile], str) -> None
+        # type: (Kind, list[UnitFile], str) -> None
         """Apply the directives of a kind. A later file wins, and within a file the current name of the directive."""
         default = self.by_kind.get(kind)
         for unit_file in files:
@@ -211,7 +211,7 @@ class ServiceLimits(object):
                     self._apply_directive(kind, unit_files.value(directives, name), source, default)
 
     def _apply_directive(self, kind, text, source, default):
-        # type: (Kind, str, str, Optional[Limit]) -> None
+        # type: (Kind, str, str, t.Optional[Limit]) -> None
         """Set a limit from the value of a directive. An empty value resets it to the default, if there is one."""
         if text:
             limit = self._parse_directive(kind, text, source)
@@ -225,7 +225,7 @@ class ServiceLimits(object):
             self.by_kind.pop(kind, None)
 
     def _parse_directive(self, kind, text, source):
-        # type: (Kind, str, str) -> Optional[Limit]
+        # type: (Kind, str, str) -> t.Optional[Limit]
         """Return the limit for a value such as 1024, 1024:4096, 2G, 80% or infinity, or None."""
         if text.endswith("%"):
             percent = parse_amount(text[:-1])
@@ -243,7 +243,7 @@ class ServiceLimits(object):
         return Limit(soft, hard, source)
 
     def _total(self, kind):
-        # type: (Kind) -> Optional[float]
+        # type: (Kind) -> t.Optional[float]
         """Return what a percentage refers to, or None if that is not known."""
         if kind == MEMORY:
             return procfs.numbers(procfs.read_text(self._root + "/proc/meminfo")).get("MemTotal")
@@ -257,7 +257,7 @@ class ServiceLimits(object):
         return min(maximums) if maximums else None
 
     def _read_process(self, kinds):
-        # type: (Sequence[Kind]) -> None
+        # type: (t.Sequence[Kind]) -> None
         """Take the limits of some kinds from the running server."""
         gap = "the limits of the running server cannot be read"
         table = procfs.read_text("{0}/proc/{1}/limits".format(self._root, self._params["process"]))
@@ -270,7 +270,7 @@ class ServiceLimits(object):
                 self.gaps.append(gap)
 
     def _read_script(self, path, label, variables):
-        # type: (str, str, Dict[str, str]) -> None
+        # type: (str, str, dict[str, str]) -> None
         """Apply the ulimit commands of a file in their order. label: what a message calls the file."""
         text = procfs.read_text(path)
         first_line, _newline, _rest = text.partition("\n")
@@ -307,7 +307,7 @@ def _is_script(path):
 
 
 def _expand(word, variables):
-    # type: (str, Dict[str, str]) -> str
+    # type: (str, dict[str, str]) -> str
     """Return the value of a word that may be $NAME, ${NAME} or ${NAME:-DEFAULT}; "" if it is unknown."""
     word = word.strip("\"'")
     variable = VARIABLE.match(word)
@@ -325,7 +325,7 @@ def _expand(word, variables):
 
 
 def parse_amount(text):
-    # type: (str) -> Optional[float]
+    # type: (str) -> t.Optional[float]
     """Return a number that may have a binary suffix, UNLIMITED, or None."""
     if text in ("infinity", "unlimited"):
         return UNLIMITED
@@ -338,7 +338,7 @@ def parse_amount(text):
 
 
 def of_service(params, package_dir):
-    # type: (Dict[str, Any], Optional[str]) -> ServiceLimits
+    # type: (dict[str, t.Any], t.Optional[str]) -> ServiceLimits
     """Return the limits for the options of influxdb_trial."""
 
     def is_packaged(path):

@@ -32,11 +32,11 @@ import time
 
 from ansible.module_utils.common.text.converters import to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._host import procfs
 from ..._host.job import wait_until
 from ..._host.paths import list_dir, os_path, status
 from ..._runtime.current import runtime
-from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.timestamps import BILLION, parse_time
 from ..formats import tombstones, tsm_file, wal
 from ..formats.errors import Damaged
@@ -80,7 +80,7 @@ UNKNOWN_SIZE = -1
 
 
 def plan_counts(api, dirs, shards, params):
-    # type: (Any, Dict[str, str], List[str], Dict[str, Any]) -> CountPlan
+    # type: (t.Any, dict[str, str], list[str], dict[str, t.Any]) -> CountPlan
     """Return what to count before the first clone."""
     plan = CountPlan()
     always_counted = shards if params["full_census"] else _smallest(dirs, shards)
@@ -105,7 +105,7 @@ def plan_counts(api, dirs, shards, params):
 
 
 def _plan_deletes(plan, dirs, shards, notes):
-    # type: (CountPlan, Dict[str, str], List[str], Dict[str, Dict[str, Any]]) -> None
+    # type: (CountPlan, dict[str, str], list[str], dict[str, dict[str, t.Any]]) -> None
     """Count the cheapest of some shards, within the budget.
 
     Of the others, count a field of each series if they show signs of a delete. notes: those of the data check.
@@ -130,7 +130,7 @@ def _plan_deletes(plan, dirs, shards, notes):
 
 
 def _count_seconds(dirs, shard, series):
-    # type: (Dict[str, str], str, int) -> float
+    # type: (dict[str, str], str, int) -> float
     """Return an estimate of the time to count a shard on both servers."""
     stored = _stored_bytes(dirs, shard)
     indexes = index_bytes(dirs, os_path(shard))
@@ -140,25 +140,25 @@ def _count_seconds(dirs, shard, series):
 
 
 def _directory(dirs, shard, part="data"):
-    # type: (Dict[str, str], str, str) -> str
+    # type: (dict[str, str], str, str) -> str
     return os.path.join(dirs[part], os_path(shard))
 
 
 def _stored_bytes(dirs, shard, suffix=""):
-    # type: (Dict[str, str], str, str) -> int
+    # type: (dict[str, str], str, str) -> int
     """Return the size of a shard's TSM files, tombstones and WAL, or of those with a suffix."""
     return sum(info.st_size for path, info in storage_files(dirs, os_path(shard)) if path.endswith(suffix))
 
 
 def _start_time(api):
-    # type: (Any) -> float
+    # type: (t.Any) -> float
     """Return when the live server started, or 0 if it does not say."""
     times = [parse_time(text) for text in api.started() if text]
     return max(times) / BILLION if times else 0
 
 
 def _smallest(dirs, shards):
-    # type: (Dict[str, str], List[str]) -> List[str]
+    # type: (dict[str, str], list[str]) -> list[str]
     """Return the empty shards, and the smallest ones up to ALWAYS_COUNTED."""
     sizes = {shard: _stored_bytes(dirs, shard) for shard in shards}
     smallest = []
@@ -171,7 +171,7 @@ def _smallest(dirs, shards):
 
 
 def _with_other_files(api, dirs, shards, pid):
-    # type: (Any, Dict[str, str], List[str], Optional[int]) -> Iterator[str]
+    # type: (t.Any, dict[str, str], list[str], t.Optional[int]) -> t.Iterator[str]
     """Yield the shards whose open files are not those in their directories."""
     reported = api.shard_sizes("files")
     with_removed_files = _directories_of_removed_files(pid)
@@ -187,7 +187,7 @@ def _with_other_files(api, dirs, shards, pid):
 
 
 def _directories_of_removed_files(pid):
-    # type: (Optional[int]) -> Set[str]
+    # type: (t.Optional[int]) -> set[str]
     """Return the directories of the removed files that a server still has open."""
     pids = {process["pid"] for process in runtime().processes("influxd")}
     directories = set()
@@ -199,7 +199,7 @@ def _directories_of_removed_files(pid):
 
 
 def _may_hold_deletes(dirs, shard, started):
-    # type: (Dict[str, str], str, float) -> bool
+    # type: (dict[str, str], str, float) -> bool
     """Return whether the server may know deletes in a shard's TSM files that a restart would not find."""
     directory = _directory(dirs, shard)
     info = status(directory, True)
@@ -215,7 +215,7 @@ def _may_hold_deletes(dirs, shard, started):
 
 
 def _is_change_by_start(dirs, shard, changed, started):
-    # type: (Dict[str, str], str, float, float) -> bool
+    # type: (dict[str, str], str, float, float) -> bool
     """Return whether a shard's directory last changed when the start saved its field index (LoadMetadataIndex)."""
     directory = _directory(dirs, shard)
     if is_tsi1(directory) or changed > started + START_SECONDS:
@@ -228,7 +228,7 @@ def _is_change_by_start(dirs, shard, changed, started):
 
 
 def _with_signs_of_deletes(dirs, shards):
-    # type: (Dict[str, str], Iterable[str]) -> Iterator[str]
+    # type: (dict[str, str], t.Iterable[str]) -> t.Iterator[str]
     """Yield the shards that have tombstones, or whose directory last changed at a time when none of its files did."""
     for shard in shards:
         directory = _directory(dirs, shard)
@@ -248,7 +248,7 @@ def _has_file_changed_at(directory, moment):
 
 
 def _first_fields(dirs, shard):
-    # type: (Dict[str, str], str) -> Set[Tuple[str, str]]
+    # type: (dict[str, str], str) -> set[tuple[str, str]]
     """Return a measurement and field for every series. A delete applies to all fields, so one of them shows it."""
     fields = set()
     previous_series = None
@@ -270,18 +270,18 @@ class Caches(object):
     """
 
     def __init__(self, api, wal_dir, shards):
-        # type: (Any, str, Iterable[str]) -> None
+        # type: (t.Any, str, t.Iterable[str]) -> None
         self._api = api
         self._directories = {shard: os.path.join(wal_dir, os_path(shard)) for shard in shards}
-        self._oldest_segment = {}  # type: Dict[str, str]
+        self._oldest_segment = {}  # type: dict[str, str]
         # The sizes by shard id
-        self._live_before = {}  # type: Dict[str, int]
-        self._live_after = {}  # type: Dict[str, int]
-        self._in_trial = {}  # type: Dict[str, int]
+        self._live_before = {}  # type: dict[str, int]
+        self._live_after = {}  # type: dict[str, int]
+        self._in_trial = {}  # type: dict[str, int]
 
     @contextlib.contextmanager
     def measured(self):
-        # type: () -> Iterator[None]
+        # type: () -> t.Iterator[None]
         """Read the live server's sizes around a block, which makes the last copy of the WAL."""
         self._oldest_segment = {}
         for shard in self._directories:
@@ -295,12 +295,12 @@ class Caches(object):
         self._live_after = self._read(self._api)
 
     def read_trial(self, trial):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         """Read the sizes of a trial server that has just started."""
         self._in_trial = self._read(trial)
 
     def differing(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the shards whose cache the cloned WAL does not reproduce."""
         shards = [shard for shard in self._directories if not self._sizes_agree(shard)]
         # A flush changes the sizes, but also saves whatever only the cache had.
@@ -316,15 +316,15 @@ class Caches(object):
         return 0 <= before <= in_trial <= after
 
     def _read(self, api):
-        # type: (Any) -> Dict[str, int]
+        # type: (t.Any) -> dict[str, int]
         """Return the size of each of a server's caches. The server is not asked if there is no shard to compare."""
         if not self._directories:
             return {}
-        sizes = api.shard_sizes("cache")  # type: Dict[str, int]
+        sizes = api.shard_sizes("cache")  # type: dict[str, int]
         return sizes
 
     def _segments(self, shard):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         return names(self._directories[shard], wal.SUFFIX)
 
     def _is_flushing(self, shard):

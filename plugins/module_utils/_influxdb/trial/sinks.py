@@ -14,11 +14,11 @@ import os
 import socket
 import ssl
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.command import run_command
 from ..._runtime.current import runtime
 from ..._stdlib import BaseHTTPRequestHandler
-from ..._typing import Any, Optional, Set  # noqa: F401
 
 LOOPBACK = "127.0.0.1"
 TIMEOUT = 5
@@ -59,9 +59,9 @@ class Sink(object):
     """
 
     def __init__(self, scheme, key_pair=None):
-        # type: (str, Optional[KeyPair]) -> None
-        self.lines = set()  # type: Set[bytes]
-        self.requests = set()  # type: Set[Request]
+        # type: (str, t.Optional[KeyPair]) -> None
+        self.lines = set()  # type: set[bytes]
+        self.requests = set()  # type: set[Request]
         self._scheme = scheme
         self._key_pair = key_pair
         socket_type = socket.SOCK_DGRAM if scheme == "udp" else socket.SOCK_STREAM
@@ -105,7 +105,7 @@ class Sink(object):
 
 
 def _secured(connection, pair):
-    # type: (Any, KeyPair) -> Any
+    # type: (t.Any, KeyPair) -> t.Any
     """Return the server's side of TLS on a connection."""
     if not hasattr(ssl, "SSLContext"):  # before Python 2.7.9
         wrap_socket = getattr(ssl, "wrap_socket")  # noqa: B009 (gone in Python 3.12)
@@ -118,7 +118,7 @@ def _secured(connection, pair):
 class _Handler(BaseHTTPRequestHandler):
     """Answers one write, and records it in the Sink that it gets as its server."""
 
-    server = None  # type: Any
+    server = None  # type: t.Any
 
     def do_POST(self):
         # type: () -> None
@@ -141,5 +141,5 @@ class _Handler(BaseHTTPRequestHandler):
         return body
 
     def log_message(self, *_arguments):  # pylint: disable=arguments-differ
-        # type: (*Any) -> None
+        # type: (*t.Any) -> None
         """Log nothing: the supervisor's log is for tracebacks."""

@@ -11,7 +11,7 @@ __metaclass__ = type
 import pickle
 import tempfile
 
-from ..._typing import Any, Iterable, Iterator  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 PICKLE_PROTOCOL = 2
 """The highest of Python 2.7."""
@@ -21,7 +21,7 @@ class Spool(object):
     """A sequence of records in an anonymous file. Only one iteration can be under way at a time."""
 
     def __init__(self, directory, records=()):
-        # type: (str, Iterable[Any]) -> None
+        # type: (str, t.Iterable[t.Any]) -> None
         self._file = tempfile.TemporaryFile(dir=directory)  # noqa: SIM115 (open for the object's lifetime)
         self.length = 0
         for record in records:
@@ -29,6 +29,6 @@ class Spool(object):
             self.length += 1
 
     def __iter__(self):
-        # type: () -> Iterator[Any]
+        # type: () -> t.Iterator[t.Any]
         self._file.seek(0)
         return (pickle.load(self._file) for _number in range(self.length))

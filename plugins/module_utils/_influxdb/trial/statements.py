@@ -20,8 +20,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, List, Optional, Sequence  # noqa: F401
 from ..api.query import UNQUOTABLE
 from ..api.timestamps import BILLION, format_time
 
@@ -51,7 +51,7 @@ Token = collections.namedtuple("Token", ["word", "text"])
 
 
 def validate(queries):
-    # type: (Any) -> None
+    # type: (t.Any) -> None
     """Raise FleetError unless each item has a database and a query that cannot write."""
     if not isinstance(queries, list):
         raise FleetError("The trial queries are not a list. Each " + SHAPE)
@@ -65,7 +65,7 @@ def validate(queries):
 
 
 def _entry_problem(entry):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return what is wrong with an item of the trial queries, or ""."""
     if not isinstance(entry, dict):
         return SHAPE
@@ -76,7 +76,7 @@ def _entry_problem(entry):
 
 
 def _entry_label(number, entry):
-    # type: (int, Any) -> str
+    # type: (int, t.Any) -> str
     """Return how a message refers to an item. Its text is not quoted: a refused one may hold a password."""
     if isinstance(entry, dict) and entry.get("name"):
         return 'Trial query {0} ("{1}")'.format(number, to_native(entry["name"]))
@@ -84,7 +84,7 @@ def _entry_label(number, entry):
 
 
 def _hazard(tokens):
-    # type: (List[Token]) -> str
+    # type: (list[Token]) -> str
     """Return why a statement must not be sent, or ""."""
     if not tokens or tokens[0].word not in ("SELECT", "SHOW"):
         return "could write: it is neither SELECT nor SHOW"
@@ -108,7 +108,7 @@ def _hazard(tokens):
 
 
 def _first_slash(tokens):
-    # type: (List[Token]) -> int
+    # type: (list[Token]) -> int
     """Return the index of the first division or regular expression, or the number of tokens."""
     for index, token in enumerate(tokens):
         if token.word.startswith("/"):
@@ -117,10 +117,10 @@ def _first_slash(tokens):
 
 
 def _tokens(query):
-    # type: (Any) -> List[Token]
+    # type: (t.Any) -> list[Token]
     """Split a statement. Comments and a last semicolon are left out."""
     text = to_text(query)
-    tokens = []  # type: List[Token]
+    tokens = []  # type: list[Token]
     position = 0
     while True:
         blank = BLANK.match(text, position)
@@ -143,12 +143,12 @@ def _tokens(query):
 
 
 def _text(tokens):
-    # type: (List[Token]) -> str
+    # type: (list[Token]) -> str
     return u"".join(token.text for token in tokens)
 
 
 def _position(tokens, words):
-    # type: (List[Token], Sequence[str]) -> int
+    # type: (list[Token], t.Sequence[str]) -> int
     """Return the index of the first of some words outside parentheses, or the number of tokens."""
     depth = 0
     for index, token in enumerate(tokens):
@@ -186,7 +186,7 @@ def with_source(select, source):
 
 
 def interval_of(select):
-    # type: (str) -> Optional[int]
+    # type: (str) -> t.Optional[int]
     """Return the nanoseconds of GROUP BY time(), or None."""
     tokens = _tokens(select)
     grouping = tokens[_position(tokens, ["GROUP"]) :]
@@ -206,7 +206,7 @@ def is_random(select):
 
 
 def closed(query, end, start=None):
-    # type: (Any, int, Optional[int]) -> str
+    # type: (t.Any, int, t.Optional[int]) -> str
     """Return a statement with the time end in place of now(). Times are in nanoseconds.
 
     A SELECT also gets conditions that end it there, and begin it at any start. Its subqueries inherit these.

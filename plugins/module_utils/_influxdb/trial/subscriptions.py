@@ -23,12 +23,12 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list, problem_of
 from ..._host.job import monotonic
 from ..._host.procfs import read_text
 from ..._http.client import basic_auth
 from ..._stdlib import parse_qs, urlsplit
-from ..._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..api.node_client import Api
 from ..api.query import QueryFailed, literal
 from ..api.timestamps import BILLION
@@ -56,12 +56,12 @@ Kind = collections.namedtuple("Kind", ["scheme", "has_login", "has_path"])
 
 
 def kinds_in_use(rows):
-    # type: (List[Dict[str, Any]]) -> Dict[Optional[Kind], List[str]]
+    # type: (list[dict[str, t.Any]]) -> dict[t.Optional[Kind], list[str]]
     """Return the names of the subscriptions in SHOW SUBSCRIPTIONS by the kinds of their destinations.
 
     The key None has those with a destination of an unknown form, or without any.
     """
-    kinds = collections.defaultdict(list)  # type: Dict[Optional[Kind], List[str]]
+    kinds = collections.defaultdict(list)  # type: dict[t.Optional[Kind], list[str]]
     for row in rows:
         name = to_native(u'"{0}" on "{1}"."{2}"'.format(row["name"], row["_name"], row["retention_policy"]))
         destinations = row["destinations"] or [u""]
@@ -71,7 +71,7 @@ def kinds_in_use(rows):
 
 
 def _kind_of(destination):
-    # type: (str) -> Optional[Kind]
+    # type: (str) -> t.Optional[Kind]
     match = DESTINATION.match(destination)
     if not match:
         return None
@@ -83,7 +83,7 @@ def _kind_of(destination):
 
 
 def _is_disabled(live):
-    # type: (Any) -> bool
+    # type: (t.Any) -> bool
     """Return whether the live server says that it sends nothing. Before 1.3, it does not report its settings."""
     try:
         rows = live.query(u"SHOW DIAGNOSTICS FOR 'config-subscriber'")
@@ -95,10 +95,10 @@ def _is_disabled(live):
 class EmptyServer(Server):
     """A server without data, whose subscriber works as configured. key_pair: that of the sinks, or None."""
 
-    key_pair = None  # type: Any
+    key_pair = None  # type: t.Any
 
     def _invocation(self, home):
-        # type: (str) -> Tuple[List[str], Dict[str, str]]
+        # type: (str) -> tuple[list[str], dict[str, str]]
         arguments, environ = super(EmptyServer, self)._invocation(home)
         # A trial server has its subscriber turned off. Here the service's own variable or configuration decides.
         service_variables = self._service_variables()
@@ -112,7 +112,7 @@ class EmptyServer(Server):
         return arguments, environ
 
     def _skips_verification(self, variables):
-        # type: (Dict[str, str]) -> bool
+        # type: (dict[str, str]) -> bool
         """Return whether the service's subscriber accepts any certificate."""
         override = variables.get("INFLUXDB_SUBSCRIBER_INSECURE_SKIP_VERIFY")
         if override:
@@ -127,15 +127,15 @@ class Subscriptions(object):
     """
 
     def __init__(self, params, directory, memory, on_start):
-        # type: (Dict[str, Any], str, int, Callable[[int], None]) -> None
+        # type: (dict[str, t.Any], str, int, t.Callable[[int], None]) -> None
         self._params = params
         self._directory = directory
         self._memory = memory
         self._on_start = on_start
-        self._key_pair = None  # type: Any
+        self._key_pair = None  # type: t.Any
 
     def check(self, live, binary, version, outcome):
-        # type: (Any, str, str, Any) -> None
+        # type: (t.Any, str, str, t.Any) -> None
         """Test a version's binary with the kinds of subscription in use, and add the results to an Outcome."""
         try:
             rows = live.query(u"SHOW SUBSCRIPTIONS")
@@ -148,7 +148,7 @@ class Subscriptions(object):
         names = kinds_in_use(rows)
 
         def leave_out(kind, cause):
-            # type: (Optional[Kind], str) -> None
+            # type: (t.Optional[Kind], str) -> None
             question = "that {0} delivers the subscriptions {1}".format(version, name_list(names[kind], 3))
             outcome.not_checked(question, cause)
 
@@ -175,7 +175,7 @@ class Subscriptions(object):
             outcome.holds("subscriptions over " + " and ".join(delivered))
 
     def _testable_kinds(self, names, leave_out):
-        # type: (Dict[Optional[Kind], List[str]], Callable[[Optional[Kind], str], None]) -> List[Kind]
+        # type: (dict[t.Optional[Kind], list[str]], t.Callable[[t.Optional[Kind], str], None]) -> list[Kind]
         """Return the kinds in use that can have a sink, and leave out the others. Creates the key pair for HTTPS."""
         if None in names:
             leave_out(None, "a destination is neither HTTP, HTTPS nor UDP")
@@ -191,7 +191,7 @@ class Subscriptions(object):
         return kinds
 
     def _problems(self, binary, config, kinds):
-        # type: (str, str, List[Kind]) -> Dict[Kind, str]
+        # type: (str, str, list[Kind]) -> dict[Kind, str]
         """Return what is wrong with each kind that a version does not deliver intact."""
         if not kinds:
             return {}
@@ -222,7 +222,7 @@ class Subscriptions(object):
 
 
 def _points():
-    # type: () -> List[bytes]
+    # type: () -> list[bytes]
     """Return lines of every type and of several lengths, in the form in which the server passes them on."""
     now = int(time.time()) * BILLION
     fields = [u"value=1.5", u"count=2i,flag=true", u'text="\u00e9 {0}"'.format(u"x" * 300)]
@@ -230,7 +230,7 @@ def _points():
 
 
 def _subscribe(api, sinks):
-    # type: (Any, Dict[Kind, Sink]) -> Dict[Kind, str]
+    # type: (t.Any, dict[Kind, Sink]) -> dict[Kind, str]
     """Create a subscription for each sink, and return why the server refuses some."""
     api.query(u"CREATE DATABASE {0}".format(NAME))
     api.query(u"CREATE RETENTION POLICY {0} ON {0} DURATION INF REPLICATION 1".format(NAME))
@@ -247,7 +247,7 @@ def _subscribe(api, sinks):
 
 
 def _deliver(params, points, sinks):
-    # type: (Dict[str, Any], List[bytes], List[Sink]) -> None
+    # type: (dict[str, t.Any], list[bytes], list[Sink]) -> None
     """Write the points until each sink has all of them, or has waited long enough."""
     deadlines = dict.fromkeys(sinks, monotonic() + WAIT_SECONDS)
     while deadlines:
@@ -263,7 +263,7 @@ def _deliver(params, points, sinks):
 
 
 def _receive(sinks, seconds):
-    # type: (List[Sink], float) -> None
+    # type: (list[Sink], float) -> None
     """Let some sinks take what arrives, for at least a time."""
     deadline = monotonic() + seconds
     while monotonic() < deadline:
@@ -273,7 +273,7 @@ def _receive(sinks, seconds):
 
 
 def delivery_problem(kind, sink, points):
-    # type: (Kind, Any, List[bytes]) -> str
+    # type: (Kind, t.Any, list[bytes]) -> str
     """Return what is wrong with that which a sink has received, or ""."""
     if not sink.lines:
         return "no point arrives"

@@ -23,6 +23,7 @@ import signal
 import subprocess
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import abridged
 from ..._host import lock as node_lock
 from ..._host import procfs
@@ -30,7 +31,6 @@ from ..._host.job import fork
 from ..._host.memory import node_memory
 from ..._host.paths import os_path, status
 from ..._host.store import read_json, write_json
-from ..._typing import Any, Dict, Optional  # noqa: F401
 from . import queries, resources
 from .backup_worker import BackupWorker
 from .outcome import Outcome
@@ -49,7 +49,7 @@ class Supervisor(object):
     """Supervises one trial. plan: its limits, which become part of the result."""
 
     def __init__(self, params, workspace, plan):
-        # type: (Dict[str, Any], Any, Dict[str, Any]) -> None
+        # type: (dict[str, t.Any], t.Any, dict[str, t.Any]) -> None
         self._params = params
         self._workspace = workspace
         self._plan = plan
@@ -57,7 +57,7 @@ class Supervisor(object):
         self._own_run = node_lock.holding_run(self._state_dir)
         self._memory_limit = plan["memory_limit_bytes"]
         self._peak_memory = 0
-        self._servers = {}  # type: Dict[int, Any]
+        self._servers = {}  # type: dict[int, t.Any]
         self._begun = time.time()
         self._is_terminated = False
 
@@ -76,7 +76,7 @@ class Supervisor(object):
             self._workspace.remove()
 
     def _terminate(self, *_signal):
-        # type: (*Any) -> None
+        # type: (*t.Any) -> None
         self._is_terminated = True
 
     def _is_wanted(self):
@@ -91,7 +91,7 @@ class Supervisor(object):
         return time.time() < expiry
 
     def _supervise(self):
-        # type: () -> Optional[resources.Abort]
+        # type: () -> t.Optional[resources.Abort]
         """Run the worker, and leave none of its processes. Return why it was stopped, or None if it ended by itself."""
         # pylint: disable-next=ansible-bad-function
         switch = subprocess.Popen(KILL_SWITCH, stdin=subprocess.PIPE, preexec_fn=os.setpgrp)
@@ -106,7 +106,7 @@ class Supervisor(object):
             wait_for_exit(self._workspace.server_pid())
 
     def _work(self, switch):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         """Be the worker, in the forked process."""
         os.setpgid(0, switch.pid)
         switch.stdin.close()
@@ -115,7 +115,7 @@ class Supervisor(object):
         worker_class(self._params, self._workspace, self._memory_limit).run()
 
     def _watch(self, worker_pid):
-        # type: (int) -> Optional[resources.Abort]
+        # type: (int) -> t.Optional[resources.Abort]
         """Wait until the trial must be stopped, and return why; or until the worker has ended, and return None."""
         while not _has_exited(worker_pid):
             time.sleep(PAUSE)
@@ -154,7 +154,7 @@ class Supervisor(object):
         return bool(self._servers[pid]) and procfs.alive(self._servers[pid])
 
     def _result(self, abort):
-        # type: (Optional[resources.Abort]) -> Dict[str, Any]
+        # type: (t.Optional[resources.Abort]) -> dict[str, t.Any]
         """Return the result of influxdb_trial. abort: why the supervisor stopped the trial, if it did."""
         reported = read_json(self._workspace.status)
         problem = reported.get("problem", "")

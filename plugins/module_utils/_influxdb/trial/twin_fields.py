@@ -17,7 +17,7 @@ __metaclass__ = type
 
 import collections
 
-from ..._typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..formats import column, keys, wal
 from ..formats.shard import Shard
 from .count import NUMERIC, Count, parse_key  # noqa: F401 (Count is read by type comments)
@@ -30,11 +30,11 @@ class TwinFields(Shard):
     """
 
     def __init__(self, dirs, path):
-        # type: (Dict[str, str], str) -> None
+        # type: (dict[str, str], str) -> None
         super(TwinFields, self).__init__(dirs, path)
         # By measurement and field. Each is a sum of hashes, so neither its size nor the order of the keys matters.
-        self._digests = collections.defaultdict(int)  # type: Dict[Tuple[bytes, bytes], int]
-        self._stored_fields = {}  # type: Dict[int, Set[bytes]]  # by the hash of a series and the separator
+        self._digests = collections.defaultdict(int)  # type: dict[tuple[bytes, bytes], int]
+        self._stored_fields = {}  # type: dict[int, set[bytes]]  # by the hash of a series and the separator
 
     def _read_wal(self):
         # type: () -> None
@@ -47,7 +47,7 @@ class TwinFields(Shard):
         super(TwinFields, self)._read_wal()
 
     def _note_stored(self, series):
-        # type: (List[Any]) -> None
+        # type: (list[t.Any]) -> None
         """Note the fields of the series in a piece of an index. Those with one layout share a set."""
         layouts = {layout for _offset, _prefix, layout in series}
         fields_by_layout = {layout: set(layout.fields) for layout in layouts}
@@ -62,7 +62,7 @@ class TwinFields(Shard):
         self._note(key, wal.packed_times(operation))
 
     def _parts(self, source):
-        # type: (Any) -> Iterator[Tuple[bytes, Any]]
+        # type: (t.Any) -> t.Iterator[tuple[bytes, t.Any]]
         file_id = str(self.files.index(source)).encode("ascii")
         for key, part in super(TwinFields, self)._parts(source):
             _source, entries, tombstones = part
@@ -85,7 +85,7 @@ class TwinFields(Shard):
 
         remaining = []
         for measurement, fields in query.fields:
-            field_by_digest = {}  # type: Dict[Any, Any]
+            field_by_digest = {}  # type: dict[t.Any, t.Any]
             # A number is preferred, because the server can add it up. Other values must be read one by one.
             for field, kind in sorted(fields, key=lambda pair: pair[1] not in NUMERIC):
                 digest_or_name = digests.get((measurement, field), field)

@@ -26,8 +26,8 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.paths import os_path
-from ..._typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import EMPTY_NAME_MEANS_ALL
 from ..api.metadata import INTERNAL
 from ..api.query import UNQUOTABLE, QueryFailed, quote, repeated
@@ -58,11 +58,11 @@ class Metadata(object):
     shard = ""
 
     def __init__(self, excluded=()):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self._excluded = excluded
 
     def read(self, api):
-        # type: (Any) -> Dict[Any, Tally]
+        # type: (t.Any) -> dict[t.Any, Tally]
         """Return a tally of one for each object."""
         # A query fails if a client has just dropped what it names.
         shown = repeated(lambda: catalog.shown(api))
@@ -70,7 +70,7 @@ class Metadata(object):
 
 
 def listed_shards(api):
-    # type: (Any) -> Dict[str, Selection]
+    # type: (t.Any) -> dict[str, Selection]
     """Return the time range of each shard that queries reach, by its path."""
     selections = {}
     for shard in api.shards():
@@ -86,7 +86,7 @@ def listed_shards(api):
 
 
 def overlaps_any(selection, others):
-    # type: (Selection, Iterable[Selection]) -> bool
+    # type: (Selection, t.Iterable[Selection]) -> bool
     """Return whether a query for a selection also reads any of the others. It names a time range, not a shard."""
     same_policy = (other for other in others if place_of(other) == place_of(selection))
     return any(selection.start < other.end and other.start < selection.end for other in same_policy)
@@ -103,22 +103,22 @@ class ValueCounter(object):
     """
 
     def __init__(self, api, dirs, level, shards):
-        # type: (Any, Dict[str, str], str, Dict[str, Selection]) -> None
-        self.skipped = {}  # type: Dict[str, str]
-        self.without_checksums = set()  # type: Set[str]
-        self.sparse = set()  # type: Set[str]
-        self.partial = set()  # type: Set[str]
-        self.unnameable = set()  # type: Set[str]
+        # type: (t.Any, dict[str, str], str, dict[str, Selection]) -> None
+        self.skipped = {}  # type: dict[str, str]
+        self.without_checksums = set()  # type: set[str]
+        self.sparse = set()  # type: set[str]
+        self.partial = set()  # type: set[str]
+        self.unnameable = set()  # type: set[str]
         self._values_left = MAX_VALUES
-        self._cache_sizes = None  # type: Optional[Dict[str, int]]
+        self._cache_sizes = None  # type: t.Optional[dict[str, int]]
         self._shards = shards
         self._api = api
         self._dirs = dirs
         self._level = level
-        self._field_types = {}  # type: Dict[Tuple[Any, Any], Dict[Tuple[str, str], Optional[str]]]
+        self._field_types = {}  # type: dict[tuple[t.Any, t.Any], dict[tuple[str, str], t.Optional[str]]]
 
     def take(self, plan, report):
-        # type: (Any, Callable[[int, int], None]) -> Iterator[Reading]
+        # type: (t.Any, t.Callable[[int, int], None]) -> t.Iterator[Reading]
         """Yield the readings for a CountPlan. report: receives the number of shards so far, and that of all."""
         # The shards that clients are writing to come last, close to the snapshot.
         shards = sorted(plan.shards(), key=lambda shard: (self._has_wal(shard), self._shards[shard].start))
@@ -132,7 +132,7 @@ class ValueCounter(object):
                 yield reading
 
     def unlisted(self, plan, trial):
-        # type: (Any, Any) -> Iterator[Count]
+        # type: (t.Any, t.Any) -> t.Iterator[Count]
         """Yield the queries for the fields that only a trial server lists."""
         for shard in sorted(plan.shards()):
             if not trial.names(*place_of(self._shards[shard])):
@@ -145,10 +145,10 @@ class ValueCounter(object):
                 yield query
 
     def read(self, query):
-        # type: (Any) -> Optional[Dict[Any, Tally]]
+        # type: (t.Any) -> t.Optional[dict[t.Any, Tally]]
         """Return the live server's result of a query, or None if it rejects the query."""
         try:
-            result = query.read(self._api)  # type: Dict[Any, Tally]
+            result = query.read(self._api)  # type: dict[t.Any, Tally]
         except QueryFailed as failure:
             self.skip(query.shard, failure)
             return None
@@ -174,7 +174,7 @@ class ValueCounter(object):
         return wal_bytes(self._dirs, os_path(shard)) > 0
 
     def _query(self, shard, plan, types):
-        # type: (str, Any, Dict[Tuple[str, str], Optional[str]]) -> Count
+        # type: (str, t.Any, dict[tuple[str, str], t.Optional[str]]) -> Count
         """Return the query for those of some fields that the plan includes."""
         by_measurement = collections.defaultdict(list)
         for measurement, field in sorted(types):
@@ -186,7 +186,7 @@ class ValueCounter(object):
         return Count(shard, self._shards[shard], fields, FIRST, sums=False)
 
     def _count_shard(self, planned, plan):
-        # type: (Count, Any) -> Iterator[Reading]
+        # type: (Count, t.Any) -> t.Iterator[Reading]
         """Yield the readings of the query for a shard. A routine count leaves out the sparse measurements."""
         if not planned.fields:
             return
@@ -220,7 +220,7 @@ class ValueCounter(object):
         return self._cache_sizes.get(os.path.basename(shard)) == 0
 
     def _read_values(self, whole, sample):
-        # type: (Count, Sample) -> Iterator[Reading]
+        # type: (Count, Sample) -> t.Iterator[Reading]
         """Like _count, but with checksums of the values as far as MAX_VALUES allows."""
         for counted in self._count(whole, sample):
             yield self._with_checksums(counted)
@@ -244,11 +244,11 @@ class ValueCounter(object):
             return counted
 
     def _count(self, query, sample):
-        # type: (Count, Sample) -> Iterator[Reading]
+        # type: (Count, Sample) -> t.Iterator[Reading]
         """Yield the reading of a query. If it is too large or fails, yield those of its parts."""
         if not query.fields or query.shard in self.skipped:
             return
-        parts = []  # type: List[Count]
+        parts = []  # type: list[Count]
         sample = query.share(sample)
         if is_large(query, sample):
             parts = query.split(sample.keys)
@@ -265,7 +265,7 @@ class ValueCounter(object):
                 yield reading
 
     def _smaller(self, query, sample_keys, failure):
-        # type: (Count, List[Any], QueryFailed) -> List[Count]
+        # type: (Count, list[t.Any], QueryFailed) -> list[Count]
         """Return the queries to try instead of one that failed; none if nothing can help."""
         if failure.is_limit:
             return query.split(sample_keys) or query.of_each(query.selection.by_time())
@@ -277,7 +277,7 @@ class ValueCounter(object):
         return []
 
     def _fields_of(self, api, shard):
-        # type: (Any, str) -> Dict[Tuple[str, str], Optional[str]]
+        # type: (t.Any, str) -> dict[tuple[str, str], t.Optional[str]]
         """Return the type of each measurement and field that a server lists in a shard's policy. It is asked once."""
         place = place_of(self._shards[shard])
         if (api, place) not in self._field_types:
@@ -285,7 +285,7 @@ class ValueCounter(object):
         return self._field_types[api, place]
 
     def _selectable_fields(self, api, place, policy_path):
-        # type: (Any, Tuple[str, str], str) -> Dict[Tuple[str, str], Optional[str]]
+        # type: (t.Any, tuple[str, str], str) -> dict[tuple[str, str], t.Optional[str]]
         """Return the types of a policy's fields that a query can name, and record what is left out."""
         try:
             listed = _show_fields(api, *api.names(*place))
@@ -298,7 +298,7 @@ class ValueCounter(object):
         return selectable
 
     def _read_files(self, query, omits_twins):
-        # type: (Count, bool) -> Tuple[Count, Sample]
+        # type: (Count, bool) -> tuple[Count, Sample]
         """Return the query to send for a shard, and a sample of its keys; an empty one if its files are damaged."""
         path = os_path(query.shard)
         try:
@@ -313,11 +313,11 @@ class ValueCounter(object):
 
 
 def _show_fields(api, database, policy):
-    # type: (Any, str, str) -> Dict[Tuple[str, str], Optional[str]]
+    # type: (t.Any, str, str) -> dict[tuple[str, str], t.Optional[str]]
     """Return the type of each measurement and field; None if it is unknown or differs between shards."""
     # With /.*/ the server scans all measurements for each of them.
     measurements = u'""' if EMPTY_NAME_MEANS_ALL.applies_to(api.version) else u"/.*/"
-    types = {}  # type: Dict[Tuple[str, str], Optional[str]]
+    types = {}  # type: dict[tuple[str, str], t.Optional[str]]
     for row in api.query(u"SHOW FIELD KEYS FROM {0}.{1}".format(quote(policy), measurements), database):
         name = (row["_name"], row["fieldKey"])
         kind = row.get("fieldType")

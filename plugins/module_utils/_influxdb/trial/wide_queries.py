@@ -14,8 +14,8 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Any, List  # noqa: F401
 from ..schedule.continuous import ContinuousQuery
 from . import statements
 
@@ -24,7 +24,7 @@ MOST_CURSORS = 500000
 
 
 def parts(server, query, stored):
-    # type: (Any, Any, str) -> List[str]
+    # type: (t.Any, t.Any, str) -> list[str]
     """Return the statements that together give the values of a queries.Query.
 
     server: the QueryServer of the running version. stored: the query's definition.
@@ -43,7 +43,7 @@ def parts(server, query, stored):
 
 
 def _is_wide(api, job):
-    # type: (Any, ContinuousQuery) -> bool
+    # type: (t.Any, ContinuousQuery) -> bool
     if job.obstacle or job.has_one_measurement():
         return False
     databases = {to_text(place.database) for place in job.sources}

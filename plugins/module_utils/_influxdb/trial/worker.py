@@ -24,6 +24,7 @@ import copy
 import os
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
 from ..._host import execution
 from ..._host.files import remove_entry
@@ -33,7 +34,6 @@ from ..._http.ready import Probe
 from ..._packages import staging
 from ..._runtime.current import runtime
 from ..._text import plural
-from ..._typing import Any, Dict, Iterator, List, Set  # noqa: F401
 from ..server.rehearsal import Exited
 from ..snapshot import snapshot
 from ..v2.api2 import connect
@@ -70,7 +70,7 @@ class Worker(object):
     """Runs one trial. params: the options of influxdb_trial. memory_limit: that of its servers, in bytes."""
 
     def __init__(self, params, workspace, memory_limit):
-        # type: (Dict[str, Any], Any, int) -> None
+        # type: (dict[str, t.Any], t.Any, int) -> None
         self._params = dict(params)
         # What the jobs of the verification expect
         self._params.update(backup_dir=path_text(workspace.storage), cluster=False, resume=None)
@@ -78,17 +78,17 @@ class Worker(object):
         self._memory_limit = memory_limit
         self._dirs = snapshot.directories(params)
         self._queries = queries.of_operator(params["queries"], time.time(), params["timeout"] * TIMEOUT_FACTOR)
-        self._continuous = None  # type: Any
+        self._continuous = None  # type: t.Any
         self._factory = ServerFactory(self._params, workspace.storage, memory_limit)
         self._is_v2 = bool(params["bolt_path"] or params["conversion"])
         self._outcome = Outcome()
-        self._service_limits = {}  # type: Dict[Any, Any]
-        self._live = None  # type: Any
+        self._service_limits = {}  # type: dict[t.Any, t.Any]
+        self._live = None  # type: t.Any
         self._logged_queries = LoggedQueries()
-        self._status = {}  # type: Dict[str, Any]
-        self._file_comparison = {}  # type: Dict[str, Any]
-        self._deferred = {}  # type: Dict[str, Any]  # by this worker's own data check
-        self._unserved = []  # type: List[str]  # what that check has found
+        self._status = {}  # type: dict[str, t.Any]
+        self._file_comparison = {}  # type: dict[str, t.Any]
+        self._deferred = {}  # type: dict[str, t.Any]  # by this worker's own data check
+        self._unserved = []  # type: list[str]  # what that check has found
 
     def run(self):
         # type: () -> None
@@ -192,14 +192,14 @@ class Worker(object):
         self._report(progress={})
 
     def _options_for(self, server, url):
-        # type: (Server, str) -> Dict[str, Any]
+        # type: (Server, str) -> dict[str, t.Any]
         """Return the options that reach a trial server."""
         params = dict(self._params, url=url, timeout=self._params["timeout"] * TIMEOUT_FACTOR, is_clone=True)
         params.update(options_of(server.dirs))
         return params
 
     def _start(self, server):
-        # type: (Server) -> Dict[str, Any]
+        # type: (Server) -> dict[str, t.Any]
         """Start a server, and return its url and startup_seconds."""
         server.begin()
         self._report(phase="start-up", pid=server.process.pid)
@@ -207,7 +207,7 @@ class Worker(object):
 
     @contextlib.contextmanager
     def _using(self, server, url):
-        # type: (Server, str) -> Iterator[Dict[str, Any]]
+        # type: (Server, str) -> t.Iterator[dict[str, t.Any]]
         """Yield the options that reach a trial server, and stop it afterwards."""
         self._report(phase="comparison")
         try:
@@ -258,7 +258,7 @@ class Worker(object):
             self._compare_queries(old_binary, binary)
 
     def _report_outcome(self, of_operator, of_continuous, start_error=""):
-        # type: (List[queries.Comparison], List[queries.Comparison], str) -> None
+        # type: (list[queries.Comparison], list[queries.Comparison], str) -> None
         """Report the results so far, and the queries that have none yet, as queries.give_up() takes them."""
         outcome = copy.deepcopy(self._outcome)
         records = [comparison.record for comparison in of_operator if not comparison.is_open()]
@@ -290,7 +290,7 @@ class Worker(object):
         queries.compare(of_operator + of_continuous, running, new, self._workspace.storage, report)
 
     def _shards_without_queries(self):
-        # type: () -> Set[str]
+        # type: () -> set[str]
         """Return the shards that no query can read. Without them, the servers start sooner."""
         if self._queries:
             return set()
@@ -298,20 +298,20 @@ class Worker(object):
         return {shard for shard, selection in shards.items() if selection.end <= self._continuous.earliest}
 
     def _serve(self, server):
-        # type: (Server) -> Dict[str, Any]
+        # type: (Server) -> dict[str, t.Any]
         """Start a server for queries, and return the options that reach it."""
         url = self._start(server)["url"]
         self._report(phase="queries")
         return self._options_for(server, url)
 
     def _report(self, **facts):
-        # type: (**Any) -> None
+        # type: (**t.Any) -> None
         """Add to the status file."""
         self._status.update(facts)
         write_json(self._workspace.status, self._status)
 
     def _complete(self, phase, work):
-        # type: (str, job.Job) -> Dict[str, Any]
+        # type: (str, job.Job) -> dict[str, t.Any]
         """Run a resumable job to its end, reporting its progress, and return its result."""
         self._report(phase=phase)
         result = work.run()
@@ -382,12 +382,12 @@ class Worker(object):
         replace(os.path.join(taken.activity, "complete"), b"")
 
     def _report_version(self, params):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         ping = Probe(params["url"] + "/ping", certificate=params["certificate"]).request(params["timeout"])
         self._report(version=ping.version)
 
     def _verify(self, params, served, caches):
-        # type: (Dict[str, Any], Served, Caches) -> Any
+        # type: (dict[str, t.Any], Served, Caches) -> t.Any
         """Compare the data of the first trial server, and return its client."""
         trial = connect(params)
         caches.read_trial(trial)
@@ -408,7 +408,7 @@ class Worker(object):
 
 
 def _combined(by_files, served):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
     """Return the record of the comparison of files, with what the comparison with the live server found or skipped."""
     record = dict(by_files, skipped=by_files["skipped"] + served["skipped"])
     if served["skipped"]:

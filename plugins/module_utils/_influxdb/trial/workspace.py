@@ -10,13 +10,13 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import execution, procfs
 from ..._host.files import remove_entry
 from ..._host.job import wait_until
 from ..._host.paths import list_dir, path_text, unless_removed
 from ..._host.store import make_dir, read_json
-from ..._typing import Optional  # noqa: F401
 from ..snapshot import placement
 from .files import NAME, Files
 
@@ -28,7 +28,7 @@ STOP_SECONDS = 300
 
 
 def wait_for_exit(pid):
-    # type: (Optional[int]) -> None
+    # type: (t.Optional[int]) -> None
     """Wait until a killed server can no longer create files."""
     if not pid:
         return
@@ -41,7 +41,7 @@ class Workspace(Files):
     """The one trial that a state directory can have."""
 
     def server_pid(self):
-        # type: () -> Optional[int]
+        # type: () -> t.Optional[int]
         """Return the process ID of the server that the worker has started last, or None."""
         return read_json(self.status).get("pid")
 

@@ -19,10 +19,10 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import os_path
 from ..._host.store import native
-from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.node_client import Api
 from ..api.query import QueryFailed
 from ..api.timestamps import format_time
@@ -62,7 +62,7 @@ EMPTY = "InfluxDB at {0} is empty: it has no organization, and lets anyone set i
 
 
 def connect(params):
-    # type: (Dict[str, Any]) -> Api
+    # type: (dict[str, t.Any]) -> Api
     """Return the client for the options of a module: that of 2.x if they name a bolt file."""
     if not params.get("bolt_path"):
         return Api(params)
@@ -75,18 +75,18 @@ class Api2(Api):
     """The client for InfluxDB 2, which also reads the server's bolt file. params: those of Api, and bolt_path."""
 
     def __init__(self, params):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         super(Api2, self).__init__(params)
         self._token = params["token"] or ""
         self._headers["Authorization"] = "Token " + to_native(self._token)
         self._bolt_path = os_path(params["bolt_path"])
         # The usable DBRP mappings, as (database, policy). They are read on first use.
-        self._names_by_bucket = None  # type: Optional[Dict[str, Tuple[str, str]]]
-        self._unambiguous_names = set()  # type: Set[Tuple[str, str]]
-        self._latest_mappings = None  # type: Optional[List[Dict[str, Any]]]
+        self._names_by_bucket = None  # type: t.Optional[dict[str, tuple[str, str]]]
+        self._unambiguous_names = set()  # type: set[tuple[str, str]]
+        self._latest_mappings = None  # type: t.Optional[list[dict[str, t.Any]]]
 
     def get(self, path, key="", fields=()):
-        # type: (str, str, Tuple[str, ...]) -> Dict[str, Any]
+        # type: (str, str, tuple[str, ...]) -> dict[str, t.Any]
         """Return the JSON object at a path. Raises QueryFailed if the response is an error, or something else.
 
         key names a list that the response must have. Of its objects, only these fields are kept.
@@ -111,14 +111,14 @@ class Api2(Api):
         return response
 
     def flux_rows(self, organization_id, script):
-        # type: (str, str) -> Iterator[Dict[str, str]]
+        # type: (str, str) -> t.Iterator[dict[str, str]]
         """Stream the rows of a Flux query. Discarding the iterator closes the connection, which ends the query."""
         body = to_bytes(json.dumps({"query": script, "dialect": {"annotations": []}}))
         path = "/api/v2/query?orgID=" + to_native(organization_id)
         return flux.rows_of(self._request("POST", path, body, "application/json"))
 
     def stored_buckets(self):
-        # type: () -> Dict[str, Dict[str, Any]]
+        # type: () -> dict[str, dict[str, t.Any]]
         """Return the records of all organizations' buckets, by id."""
         return store.Store(self._bolt_path, only=[store.BUCKETS]).records(store.BUCKETS)
 
@@ -141,7 +141,7 @@ class Api2(Api):
             raise self._refused("is not an operator token")
 
     def _own_authorization(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the record of this client's token in the bolt file, or {}."""
         return store.Store(self._bolt_path, only=[store.TOKENS]).authorization(self._token)
 
@@ -153,7 +153,7 @@ class Api2(Api):
         )
 
     def shard_sizes(self, name):
-        # type: (str) -> Dict[str, int]
+        # type: (str) -> dict[str, int]
         """Like that of Api, but from the metrics. The number of "series" is up to 30 seconds old."""
         try:
             metrics = to_native(b"".join(self._request("GET", "/metrics")))
@@ -163,14 +163,14 @@ class Api2(Api):
         return {shard_id: int(float(size)) for shard_id, size in samples}
 
     def started(self):
-        # type: () -> List[Any]
+        # type: () -> list[t.Any]
         started = self.get("/ready").get("started")
         if not started:
             return []
         return [started]
 
     def shards(self):
-        # type: () -> List[Dict[str, Any]]
+        # type: () -> list[dict[str, t.Any]]
         """Return id, database, policy, start, end and expiry of each shard. The database is the id of its bucket."""
         # Only a backup of all metadata lists the shards, so they are read from the file.
         policies = store.Store(self._bolt_path, only=[store.METASTORE]).policies()
@@ -188,7 +188,7 @@ class Api2(Api):
         return shards
 
     def names(self, database, policy):
-        # type: (str, str) -> Optional[Tuple[str, str]]
+        # type: (str, str) -> t.Optional[tuple[str, str]]
         """Return the database and policy by which a query reaches a bucket, or None if none does.
 
         database is the id of the bucket. The names of a mapping are accepted too, and stand for themselves.
@@ -203,7 +203,7 @@ class Api2(Api):
         return None
 
     def _read_mappings(self):
-        # type: () -> Dict[str, Tuple[str, str]]
+        # type: () -> dict[str, tuple[str, str]]
         """Return by bucket the first unambiguous mapping in the token's organization, and remember all such names."""
         organization_id = self._own_authorization().get("orgID")
         if not organization_id:
@@ -216,14 +216,14 @@ class Api2(Api):
         # Two mappings with the same names cannot be queried.
         counts = collections.Counter(names for _bucket_id, names in mappings)
         self._unambiguous_names = {names for names in counts if counts[names] == 1}
-        names_by_bucket = {}  # type: Dict[str, Tuple[str, str]]
+        names_by_bucket = {}  # type: dict[str, tuple[str, str]]
         for bucket_id, names in mappings:
             if names in self._unambiguous_names:
                 names_by_bucket.setdefault(bucket_id, names)
         return names_by_bucket
 
     def databases_with_several_policies(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the quoted names of the InfluxQL databases that have several buckets, in all organizations."""
         if self._latest_mappings is None:  # a check of the metadata has usually just listed them
             self.objects(store.MAPPINGS)
@@ -234,19 +234,19 @@ class Api2(Api):
         return ['"{0}"'.format(to_native(name)) for name in sorted(names)]
 
     def listed(self):
-        # type: () -> Set[str]
+        # type: () -> set[str]
         """Return the objects that the API lists, by their names in messages."""
-        names = set()  # type: Set[str]
+        names = set()  # type: set[str]
         for bucket, kind in store.LISTED.items():
             names.update(store.name_of(kind, record["id"], record) for record in self.objects(bucket))
         return names
 
     def objects(self, bucket):
-        # type: (bytes) -> List[Dict[str, Any]]
+        # type: (bytes) -> list[dict[str, t.Any]]
         """Return the stored objects of one kind in all organizations. bucket: that of the bolt file."""
         is_per_organization = "{0}" in LISTS[bucket].path
         if is_per_organization:
-            records = []  # type: List[Dict[str, Any]]
+            records = []  # type: list[dict[str, t.Any]]
             for organization in self._list(store.ORGANIZATIONS):
                 records.extend(self._list(bucket, organization["id"]))
         else:
@@ -256,13 +256,13 @@ class Api2(Api):
         return [record for record in records if not record.get("virtual")]
 
     def _list(self, bucket, organization_id=""):
-        # type: (bytes, str) -> Iterator[Dict[str, Any]]
+        # type: (bytes, str) -> t.Iterator[dict[str, t.Any]]
         """Yield the objects of a list, page by page. An object of an earlier page is not repeated."""
         endpoint = LISTS[bucket]
         path = endpoint.path.format(organization_id)
         title_field = store.TITLES.get(store.LISTED[bucket], "name")
         fields = ("id", title_field) + DETAILS.get(bucket, ())
-        seen_ids = set()  # type: Set[str]
+        seen_ids = set()  # type: set[str]
         position = ""
         while True:
             query = "" if endpoint.paging == UNPAGED else "limit={0}{1}".format(PAGE_SIZE, position)

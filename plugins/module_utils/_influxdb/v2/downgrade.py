@@ -21,12 +21,12 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
 from ..._host import files
 from ..._host.paths import matches, path_text, status
 from ..._host.store import make_dir, read_json, write_json
 from ..._swap.data import DataChange
-from ..._typing import Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..formats import bolt, shard
 from ..storage import field_index
 from . import queues, store
@@ -50,7 +50,7 @@ def earlier_store(path):
 
 
 def revert(current, saved, token):
-    # type: (store.Store, store.Store, str) -> List[str]
+    # type: (store.Store, store.Store, str) -> list[str]
     """Give a store the schema of an earlier one, in memory. Return the names of the tokens that this removes.
 
     token: the operator's token in plain text, or "". It survives even if it is new and stored as a hash.
@@ -70,7 +70,7 @@ def revert(current, saved, token):
 
 
 def _restore_plain_tokens(current, saved, tokens_by_hash):
-    # type: (store.Store, store.Store, Dict[str, str]) -> List[str]
+    # type: (store.Store, store.Store, dict[str, str]) -> list[str]
     """Store and index each token in plain text. Remove the new ones whose text is unknown, and return their names."""
     lost = []
     current.root[TOKEN_INDEX] = bolt.Bucket()
@@ -90,7 +90,7 @@ def _restore_plain_tokens(current, saved, tokens_by_hash):
 
 
 def recorded_losses(backup_dir):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the names of the objects that the rollback of a change has removed or reverted on purpose."""
     return list(read_json(os.path.join(backup_dir, DIRECTORY, LOSSES)).get("lost", ()))
 
@@ -107,14 +107,14 @@ class Downgrade(DataChange):
     edits_in_place = True
 
     def __init__(self, dirs, backup_dir, token):
-        # type: (Dict[str, str], str, str) -> None
+        # type: (dict[str, str], str, str) -> None
         self._dirs = dirs
         self._token = token
         self._backup_dir = backup_dir
         self._directory = os.path.join(backup_dir, DIRECTORY)
         self._saved = {part: os.path.join(self._directory, "influxd." + part) for part in ("bolt", "sqlite")}
         # The result of _file_states() just before before_stop() saved the files. None if it has not.
-        self._states_when_saved = None  # type: Optional[Dict[str, Tuple[int, float]]]
+        self._states_when_saved = None  # type: t.Optional[dict[str, tuple[int, float]]]
 
     # Upgrade
 
@@ -130,7 +130,7 @@ class Downgrade(DataChange):
         self._states_when_saved = states if is_saved else None
 
     def perform(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         """Bring the saved files up to date after the stop; return whether any was written."""
         if not self._states_when_saved:
             return self._save()
@@ -142,7 +142,7 @@ class Downgrade(DataChange):
         return bool(changed_parts)
 
     def _file_states(self):
-        # type: () -> Dict[str, Tuple[int, float]]
+        # type: () -> dict[str, tuple[int, float]]
         """Return the size and modification time of the bolt and the SQLite file, if they exist."""
         states = {}
         for part in self._saved:
@@ -187,7 +187,7 @@ class Downgrade(DataChange):
             return False
 
     def losses(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the names of the objects that undo() would remove or revert."""
         lost = revert(earlier_store(self._dirs["bolt"]), earlier_store(self._saved["bolt"]), self._token)
         saved_tables = store.tables(self._saved["sqlite"])
@@ -200,7 +200,7 @@ class Downgrade(DataChange):
         return lost
 
     def undo(self, note):
-        # type: (Callable[[str], None]) -> bool
+        # type: (t.Callable[[str], None]) -> bool
         if os.path.exists(self._saved["bolt"]):
             self._remove_unmerged_field_indexes(note)
         if not self.needs_undo():
@@ -223,7 +223,7 @@ class Downgrade(DataChange):
         return True
 
     def _remove_unmerged_field_indexes(self, note):
-        # type: (Callable[[str], None]) -> None
+        # type: (t.Callable[[str], None]) -> None
         """Move aside the field indexes with a log that the earlier version would ignore."""
         if _sqlite_migrations(self._saved["sqlite"]) >= FIELD_LOG_MIGRATIONS:
             return
@@ -236,7 +236,7 @@ class Downgrade(DataChange):
             note("field index rebuilt after an unclean stop: " + name_list(rebuilt, 5))
 
     def _restore_sqlite(self, note):
-        # type: (Callable[[str], None]) -> None
+        # type: (t.Callable[[str], None]) -> None
         """Put the saved SQLite file in place, with the replication queues that it needs."""
         owner = self._set_aside("sqlite")
         queues.align(self._dirs, self._saved["sqlite"], note)
@@ -263,7 +263,7 @@ class Downgrade(DataChange):
         current.write(self._dirs["bolt"], owner)
 
     def _set_aside(self, part):
-        # type: (str) -> Tuple[int, int, int]
+        # type: (str) -> tuple[int, int, int]
         """Copy a file that is about to be replaced, and return its uid, gid and mode."""
         earlier_copies = matches(self._directory, "influxd.{0}.newer-*".format(part))
         copy = "{0}.newer-{1}".format(self._saved[part], len(earlier_copies) + 1)
@@ -283,6 +283,6 @@ def _sqlite_migrations(path):
 
 
 def _private():
-    # type: () -> Tuple[int, int, int]
+    # type: () -> tuple[int, int, int]
     """Return the uid, gid and mode of a file that only this process's user can read."""
     return os.geteuid(), os.getegid(), 0o600

@@ -13,7 +13,7 @@ import json
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ..._typing import Dict, Iterable, Iterator, List  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api.query import QueryFailed
 
 QUERY = "a Flux query"
@@ -32,11 +32,11 @@ def literal(text):
 
 
 def rows_of(pieces):
-    # type: (Iterable[bytes]) -> Iterator[Dict[str, str]]
+    # type: (t.Iterable[bytes]) -> t.Iterator[dict[str, str]]
     """Yield the rows of a response without annotations, as they arrive. Raises QueryFailed for any other response."""
     csv.field_size_limit(MAX_CELL)  # the default is less than a string field can hold
     leading = len(TABLE_HEADER)
-    header = []  # type: List[str]
+    header = []  # type: list[str]
     try:
         for record in csv.reader(_lines(pieces)):
             cells = [to_text(cell) for cell in record]
@@ -55,7 +55,7 @@ def rows_of(pieces):
 
 
 def _lines(pieces):
-    # type: (Iterable[bytes]) -> Iterator[str]
+    # type: (t.Iterable[bytes]) -> t.Iterator[str]
     """Yield the lines of a response. Raises QueryFailed if it is an error in JSON, or ends inside a line."""
     pieces = iter(pieces)
     rest = b""

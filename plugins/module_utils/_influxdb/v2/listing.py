@@ -13,21 +13,21 @@ import itertools
 import json
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.store import native
-from ..._typing import Any, Dict, Iterable, List  # noqa: F401
 
 _AFTER_SEPARATORS = re.compile(r"[^\s,]|$")
 """Finds the next character that is neither white space nor a comma, or else the end."""
 
 
 def parse(pieces, key, fields):
-    # type: (Iterable[bytes], str, Iterable[str]) -> Any
+    # type: (t.Iterable[bytes], str, t.Iterable[str]) -> t.Any
     """Return a JSON document in which the objects of the list under key have only these fields. Raises ValueError."""
     list_opening = re.compile(r'"{0}"\s*:\s*\['.format(key))
     head = u""  # the document up to the bracket that opens the list, once that has arrived
     unparsed = u""
     retry_length = 0
-    objects = []  # type: List[Dict[str, Any]]
+    objects = []  # type: list[dict[str, t.Any]]
 
     # Only the last piece is empty.
     for piece in itertools.chain(codecs.iterdecode(pieces, "utf-8"), [u""]):
@@ -51,7 +51,7 @@ def parse(pieces, key, fields):
 
 
 def _take_objects(text, fields, objects):
-    # type: (str, Iterable[str], List[Dict[str, Any]]) -> str
+    # type: (str, t.Iterable[str], list[dict[str, t.Any]]) -> str
     """Append to objects the complete objects with which a text begins, and return the rest of the text."""
     decoder = json.JSONDecoder()
     position = 0

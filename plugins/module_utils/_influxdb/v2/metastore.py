@@ -22,7 +22,7 @@ import collections
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api.metadata import INTERNAL
 from ..formats import meta_file
 from . import store
@@ -54,7 +54,7 @@ def is_named_by(template, name):
 
 
 def converted_databases(metastore):
-    # type: (Dict[str, Any]) -> List[Dict[str, Any]]
+    # type: (dict[str, t.Any]) -> list[dict[str, t.Any]]
     """Return the databases of a parsed meta.db that get buckets."""
     return [
         database
@@ -64,7 +64,7 @@ def converted_databases(metastore):
 
 
 def grants(metastore):
-    # type: (Dict[str, Any]) -> Dict[str, Dict[str, str]]
+    # type: (dict[str, t.Any]) -> dict[str, dict[str, str]]
     """Return each user's privilege on each database that gets buckets. An administrator has all privileges."""
     all_privileges = {database["name"]: "ALL PRIVILEGES" for database in converted_databases(metastore)}
     by_user = {}
@@ -81,7 +81,7 @@ def grants(metastore):
 
 
 def portable_v1(meta_db):
-    # type: (bytes) -> Iterator[Tuple[str, Any]]
+    # type: (bytes) -> t.Iterator[tuple[str, t.Any]]
     """Yield the name and the definition of everything in a meta.db that 2.x can express too."""
     metastore = meta_file.parse_metastore(meta_db)
     password_hashes = meta_file.password_hashes(meta_db)
@@ -103,7 +103,7 @@ def portable_v1(meta_db):
 
 
 def portable_v2(metadata):
-    # type: (store.Store) -> Iterator[Tuple[str, Any]]
+    # type: (store.Store) -> t.Iterator[tuple[str, t.Any]]
     """Yield the name and the definition of everything in a bolt file that 1.x can express too.
 
     A DBRP mapping whose bucket exists stands for a retention policy, and a v1 authorization for a user.
@@ -128,13 +128,13 @@ def portable_v2(metadata):
 
 
 def logins(metadata, mapped_buckets):
-    # type: (store.Store, Iterable[Tuple[str, str]]) -> Iterator[Tuple[str, Login]]
+    # type: (store.Store, t.Iterable[tuple[str, str]]) -> t.Iterator[tuple[str, Login]]
     """Yield the name and the Login of each v1 authorization that is active, unless its owner is inactive or deleted.
 
     mapped_buckets: pairs of a bucket's id and its database. Access to a database means access to all of its buckets.
     """
-    databases_by_bucket = collections.defaultdict(list)  # type: Dict[str, List[str]]
-    bucket_counts = collections.defaultdict(int)  # type: Dict[str, int]
+    databases_by_bucket = collections.defaultdict(list)  # type: dict[str, list[str]]
+    bucket_counts = collections.defaultdict(int)  # type: dict[str, int]
     for bucket_id, database in mapped_buckets:
         databases_by_bucket[bucket_id].append(database)
         bucket_counts[database] += 1
@@ -153,7 +153,7 @@ def logins(metadata, mapped_buckets):
 
 
 def _database_access(authorization, databases_by_bucket, bucket_counts):
-    # type: (Dict[str, Any], Dict[str, List[str]], Dict[str, int]) -> Set[Tuple[str, str]]
+    # type: (dict[str, t.Any], dict[str, list[str]], dict[str, int]) -> set[tuple[str, str]]
     """Return each (database, action) for which an authorization names all buckets of the database by their ids."""
     bucket_access = set()
     for permission in authorization.get("permissions") or ():
@@ -161,7 +161,7 @@ def _database_access(authorization, databases_by_bucket, bucket_counts):
         if resource["type"] == "buckets":
             bucket_access.add((resource.get("id"), permission["action"]))
 
-    permitted_counts = collections.defaultdict(int)  # type: Dict[Tuple[str, str], int]
+    permitted_counts = collections.defaultdict(int)  # type: dict[tuple[str, str], int]
     for bucket_id, action in bucket_access:
         for database in databases_by_bucket.get(bucket_id, ()):
             permitted_counts[database, action] += 1
@@ -172,7 +172,7 @@ def _database_access(authorization, databases_by_bucket, bucket_counts):
 
 
 def _policy_definitions(database, policy_name, policy, is_default):
-    # type: (str, str, Dict[str, Any], bool) -> Iterator[Tuple[str, Any]]
+    # type: (str, str, dict[str, t.Any], bool) -> t.Iterator[tuple[str, t.Any]]
     """Yield a policy's retention, that it is the default if it is, and the time range of each of its shards."""
     yield POLICY.format(database, policy_name), Retention(policy["duration_ns"], policy["shard_group_duration_ns"])
     if is_default:
@@ -185,7 +185,7 @@ def _policy_definitions(database, policy_name, policy, is_default):
 
 
 def _login(password_hash, access):
-    # type: (Optional[bytes], Set[Tuple[str, str]]) -> Login
+    # type: (t.Optional[bytes], set[tuple[str, str]]) -> Login
     """Return the Login for a set of (database, action)."""
     readable = sorted(database for database, action in access if action == "read")
     writable = sorted(database for database, action in access if action == "write")

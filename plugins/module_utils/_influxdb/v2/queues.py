@@ -17,10 +17,10 @@ import os
 import re
 import struct
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import name_list
 from ..._host import files, links
 from ..._host.paths import list_dir, move_aside, unless_removed
-from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from . import store
 
 PART = "replicationq"
@@ -31,7 +31,7 @@ FOOTER = struct.Struct(">Q")
 
 
 def with_queues(dirs):
-    # type: (Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str]) -> dict[str, str]
     """Return the parts of a server, including its queues if it is 2.x."""
     if "bolt" not in dirs:
         return dirs
@@ -43,7 +43,7 @@ def with_queues(dirs):
 
 
 def backlogs(sqlite_path, engine_dir, now):
-    # type: (str, str, float) -> List[Dict[str, Any]]
+    # type: (str, str, float) -> list[dict[str, t.Any]]
     """Return each replication's name, its max_age as stored, and the age in seconds of its unsent writes, or None."""
     replications = []
     for row in store.tables(sqlite_path).get("replications", []):
@@ -55,7 +55,7 @@ def backlogs(sqlite_path, engine_dir, now):
 
 
 def _unsent_segment_times(queue_dir):
-    # type: (str) -> List[float]
+    # type: (str) -> list[float]
     """Return when each segment with unsent writes was modified. The server expires whole segments by that time."""
     times = []
     for name in list_dir(queue_dir):
@@ -73,7 +73,7 @@ def _unsent_segment_times(queue_dir):
 
 
 def align(dirs, sqlite_path, note):
-    # type: (Dict[str, str], Optional[str], Callable[[str], None]) -> None
+    # type: (dict[str, str], t.Optional[str], t.Callable[[str], None]) -> None
     """Prepare a stopped server for another SQLite file, or for none if sqlite_path is None.
 
     The queues that the server would delete are moved aside, and missing ones are created empty.
@@ -94,7 +94,7 @@ def align(dirs, sqlite_path, note):
 
 
 def _replication_ids(sqlite_path):
-    # type: (Optional[str]) -> List[str]
+    # type: (t.Optional[str]) -> list[str]
     if not sqlite_path:
         return []
     rows = store.tables(sqlite_path).get("replications", [])

@@ -13,8 +13,8 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
-from ..._typing import Callable, Set, Tuple  # noqa: F401
 from ..api.timestamps import BILLION, parse_time
 from . import store
 
@@ -25,7 +25,7 @@ PAGE_BYTES = 4096
 
 
 def unfinished_runs(bolt_path):
-    # type: (str) -> Set[Tuple[str, int]]
+    # type: (str) -> set[tuple[str, int]]
     """Return the task id and the scheduled time of each run that is queued or running. Raises FleetError."""
     runs = set()
     metadata = store.Store(bolt_path, only=[RUNS])
@@ -44,7 +44,7 @@ def is_bolt_file(bolt_path):
 
 
 def await_pause(bolt_path, seconds, now=time.time, sleep=time.sleep):
-    # type: (str, float, Callable[[], float], Callable[[float], None]) -> bool
+    # type: (str, float, t.Callable[[], float], t.Callable[[float], None]) -> bool
     """Wait until no run is under way or about to start. Return False if the time is up before."""
     if not is_bolt_file(bolt_path):  # 1.x has no tasks
         return True

@@ -20,10 +20,10 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
-from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..server import config_file
 from ..server.settings import text_of
 
@@ -57,7 +57,7 @@ def variable(key):
 
 
 def running_environment(pid):
-    # type: (Any) -> Dict[str, str]
+    # type: (t.Any) -> dict[str, str]
     """Return the environment of a running influxd."""
     try:
         variables = procfs.inspect(pid, "environ", procfs.variables)
@@ -68,7 +68,7 @@ def running_environment(pid):
 
 
 def next_environment(service):
-    # type: (Dict[str, Any]) -> Dict[str, str]
+    # type: (dict[str, t.Any]) -> dict[str, str]
     """Return the environment of the service's next start."""
     command = (service["exec"] or "").split()
     unit_variables = runtime().next_variables(service["name"], service["environment_files"])
@@ -84,7 +84,7 @@ def next_environment(service):
 
 
 def sandbox_environment(service, sandbox):
-    # type: (Dict[str, Any], Any) -> Dict[str, str]
+    # type: (dict[str, t.Any], t.Any) -> dict[str, str]
     """Return the environment with which the version in a rehearsal.Sandbox would start as the service."""
     successor = sandbox.successor
     if not successor:
@@ -98,7 +98,7 @@ def sandbox_environment(service, sandbox):
 
 
 def complete(variables, arguments, directory):
-    # type: (Dict[str, str], List[str], str) -> Dict[str, str]
+    # type: (dict[str, str], list[str], str) -> dict[str, str]
     """Return the environment for the variables, the command line and the working directory of a process."""
     environment = {
         name: value
@@ -112,7 +112,7 @@ def complete(variables, arguments, directory):
 
 
 def _flag_variables(arguments):
-    # type: (List[str]) -> Dict[str, str]
+    # type: (list[str]) -> dict[str, str]
     """Return each --flag of a command line as the variable of its setting. A flag without a value is "true"."""
     variables = {}
     # The end of the line counts like another flag.
@@ -130,7 +130,7 @@ def _flag_variables(arguments):
 
 
 def config_files(environment):
-    # type: (Dict[str, str]) -> List[str]
+    # type: (dict[str, str]) -> list[str]
     """Return the files that the server looks for, in order, as paths on the host. None need exist."""
     config_path = environment[CONFIG_PATH]
     extensions = tuple(os.path.splitext(name)[1] for name in CONFIG_NAMES)
@@ -142,7 +142,7 @@ def config_files(environment):
 
 
 def configured_flag(key, environment, path):
-    # type: (str, Dict[str, str], str) -> Optional[bool]
+    # type: (str, dict[str, str], str) -> t.Optional[bool]
     """Return a boolean setting as the operator has given it, or None if the default applies.
 
     The installed binary cannot tell: it omits the settings of later versions, and prints a default like any value.
@@ -158,7 +158,7 @@ def configured_flag(key, environment, path):
 
 
 def configured(path, name=""):
-    # type: (str, str) -> Dict[str, str]
+    # type: (str, str) -> dict[str, str]
     """Return the settings in a file, where no binary can print them. Raises FleetError for a line that cannot be read.
 
     name: the path by which the server knows the file, whose ending decides the format.
@@ -176,7 +176,7 @@ def configured(path, name=""):
 
 
 def read(program, environment, account):
-    # type: (str, Dict[str, str], Any) -> Dict[str, str]
+    # type: (str, dict[str, str], t.Any) -> dict[str, str]
     """Return the settings that a binary takes from an environment and the file that it names, with absolute paths.
 
     account: an object whose run() runs a command as the server's user.
@@ -199,15 +199,15 @@ def read(program, environment, account):
 
 
 def defaults(program, account):
-    # type: (str, Any) -> Dict[str, str]
+    # type: (str, t.Any) -> dict[str, str]
     """Return the settings that a binary has without any configuration."""
     return read(program, {CONFIG_PATH: os.path.join(os.sep, "nonexistent"), "PWD": os.sep}, account)
 
 
 def _statements(text):
-    # type: (str) -> List[Tuple[int, str]]
+    # type: (str) -> list[tuple[int, str]]
     """Return the numbered lines of YAML that begin a setting, each joined with the further lines of its value."""
-    statements = []  # type: List[Tuple[int, str]]
+    statements = []  # type: list[tuple[int, str]]
     margin = 0
     for number, line in enumerate(text.splitlines(), 1):
         if _NO_SETTING.match(line):
@@ -223,7 +223,7 @@ def _statements(text):
 
 
 def parse(text, path=""):
-    # type: (str, str) -> Dict[str, str]
+    # type: (str, str) -> dict[str, str]
     """Parse the flat YAML of influxd. The indented lines of feature-flags join its value.
 
     A line that is no setting raises FleetError if the text is that of the file path. Otherwise it is skipped.
@@ -255,7 +255,7 @@ def _unescape(text):
 
 
 def summary(settings):
-    # type: (Dict[str, str]) -> Dict[str, Any]
+    # type: (dict[str, str]) -> dict[str, t.Any]
     """Return the paths, and the HTTP API as a local client reaches it."""
     host, _colon, port = settings["http-bind-address"].rpartition(":")
     if not port.isdigit():

@@ -17,7 +17,6 @@ __metaclass__ = type
 import os
 
 from ..._host.paths import path_text
-from ..._typing import Dict, List  # noqa: F401
 from . import store
 
 RESUMED_TASKS = 100
@@ -27,7 +26,7 @@ BETA_DIRECTORIES = ("_series", "index")
 
 
 def obstacles(bolt_path, engine_path):
-    # type: (str, str) -> Dict[str, List[str]]
+    # type: (str, str) -> dict[str, list[str]]
     """Return the names of the "tasks", "buckets" and "directories" that would prevent a start."""
     by_kind = _in_metadata(bolt_path)
     if any(by_kind.values()):
@@ -40,7 +39,7 @@ def obstacles(bolt_path, engine_path):
 
 
 def _in_metadata(bolt_path):
-    # type: (str) -> Dict[str, List[str]]
+    # type: (str) -> dict[str, list[str]]
     """Return the tasks and the buckets that would prevent a start, from one reading of the bolt file."""
     metadata = store.Store(bolt_path, only=(store.TASKS, store.BUCKETS, store.METASTORE))
     engine_buckets = {database["name"] for database in metadata.metastore()["databases"]}
@@ -54,7 +53,7 @@ def _in_metadata(bolt_path):
 
 
 def _fatal_tasks(metadata):
-    # type: (store.Store) -> List[str]
+    # type: (store.Store) -> list[str]
     """Return all tasks whose organization has no bucket _tasks, but only if a start looks up one of them."""
     organizations_with_bucket = {
         bucket.get("orgID") for _bucket_id, bucket in metadata.each(store.BUCKETS) if bucket["name"] == "_tasks"

@@ -28,11 +28,11 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import files, links
 from ..._host.paths import path_text
 from ..._host.store import native
-from ..._typing import Any, Collection, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..formats import bolt, meta_file
 from ..formats.keys import printable
 
@@ -132,7 +132,7 @@ _canonical_json = json.JSONEncoder(sort_keys=True).encode
 
 
 def name_of(kind, key, record):
-    # type: (str, str, Dict[str, Any]) -> str
+    # type: (str, str, dict[str, t.Any]) -> str
     """Return an object's name in messages, given its stored record or that of the API."""
     title = record.get(TITLES.get(kind, "name"))
     if title:
@@ -150,7 +150,7 @@ def hashed(token):
 
 
 def token_hash(record):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return the hash of an authorization's token, whether that is stored in plain text or hashed."""
     if record.get("token"):
         return hashed(record["token"])
@@ -158,7 +158,7 @@ def token_hash(record):
 
 
 def allows(record, action, resource_type):
-    # type: (Dict[str, Any], str, str) -> bool
+    # type: (dict[str, t.Any], str, str) -> bool
     """Return whether an authorization permits an action on all resources of a type, in all organizations."""
     permissions = record.get("permissions") or ()
     resources = [permission["resource"] for permission in permissions if permission["action"] == action]
@@ -177,10 +177,10 @@ class Store(object):
     """
 
     def __init__(self, path, whole=False, only=()):
-        # type: (str, bool, Collection[bytes]) -> None
+        # type: (str, bool, t.Collection[bytes]) -> None
         self.path = path
         if whole:
-            buckets = None  # type: Optional[Collection[bytes]]
+            buckets = None  # type: t.Optional[t.Collection[bytes]]
         elif only:
             buckets = only
         else:
@@ -196,25 +196,25 @@ class Store(object):
         return FleetError("{0} cannot be read: {1}".format(path_text(self.path), cause), "the bolt file of InfluxDB 2")
 
     def record(self, bucket, key):
-        # type: (bytes, str) -> Dict[str, Any]
+        # type: (bytes, str) -> dict[str, t.Any]
         """Return the JSON object under a key, or {}."""
         value = self.root.get(bucket, {}).get(to_bytes(key), b"{}")
         return self._decoded(bucket, value)
 
     def each(self, bucket):
-        # type: (bytes) -> Iterator[Tuple[str, Dict[str, Any]]]
+        # type: (bytes) -> t.Iterator[tuple[str, dict[str, t.Any]]]
         """Yield the keys and JSON objects of a bucket, ordered by key."""
         # One at a time, because all objects together take several times the size of the file.
         for key in sorted(self.root.get(bucket, ())):
             yield printable(key), self._decoded(bucket, self.root[bucket][key])
 
     def records(self, bucket):
-        # type: (bytes) -> Dict[str, Dict[str, Any]]
+        # type: (bytes) -> dict[str, dict[str, t.Any]]
         """Return all JSON objects of a bucket by key."""
         return dict(self.each(bucket))
 
     def _decoded(self, bucket, value):
-        # type: (bytes, bytes) -> Dict[str, Any]
+        # type: (bytes, bytes) -> dict[str, t.Any]
         try:
             record = json.loads(value.decode("utf-8"))
             if sys.version_info[0] == 2:
@@ -224,12 +224,12 @@ class Store(object):
             raise self._unreadable("a record in {0} is damaged".format(to_native(bucket)))
 
     def put(self, bucket, key, record):
-        # type: (bytes, str, Dict[str, Any]) -> None
+        # type: (bytes, str, dict[str, t.Any]) -> None
         """Store a JSON object, in memory only."""
         self.root[bucket][to_bytes(key)] = to_bytes(json.dumps(record, separators=(",", ":")))
 
     def write(self, path, owner):
-        # type: (str, Tuple[int, int, int]) -> None
+        # type: (str, tuple[int, int, int]) -> None
         """Replace a file that no server has open, after reading the new one back. owner: uid, gid and mode."""
         uid, gid, mode = owner
         with links.inside(links.resolve(path)) as safe, files.replacing(safe) as target:
@@ -251,12 +251,12 @@ class Store(object):
         return bytes(self.root.get(METASTORE, {}).get(META_DB, b""))
 
     def metastore(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return meta_db(), parsed."""
         return meta_file.parse_metastore(self.meta_db(), "The shard metadata in " + path_text(self.path))
 
     def policies(self):
-        # type: () -> Dict[str, Dict[str, Any]]
+        # type: () -> dict[str, dict[str, t.Any]]
         """Return each bucket's retention policy by the bucket's id, with the shard groups that are not deleted."""
         policies = {}
         for database in self.metastore()["databases"]:
@@ -267,7 +267,7 @@ class Store(object):
         return policies
 
     def authorization(self, token):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Return the record of a token, or {}."""
         wanted_hash = hashed(token)
         for _key, record in self.each(TOKENS):
@@ -276,10 +276,10 @@ class Store(object):
         return {}
 
     def listed(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the names of the objects that the API lists."""
         # None stands for a record that names no organization or user.
-        owner_ids = {None}  # type: Set[Optional[str]]
+        owner_ids = {None}  # type: set[t.Optional[str]]
         for bucket in (ORGANIZATIONS, USERS):
             owner_ids.update(printable(key) for key in self.root.get(bucket, ()))
 
@@ -294,7 +294,7 @@ class Store(object):
         return names
 
     def opaque_items(self):
-        # type: () -> Iterator[Tuple[str, str]]
+        # type: () -> t.Iterator[tuple[str, str]]
         """Yield the name and a digest of each value that is no JSON object."""
         for bucket, kind in OPAQUE.items():
             for key, value in self.root.get(bucket, {}).items():
@@ -302,7 +302,7 @@ class Store(object):
                 yield name.rstrip(), _short_digest(value)
 
     def items(self):
-        # type: () -> Iterator[Tuple[str, Any]]
+        # type: () -> t.Iterator[tuple[str, t.Any]]
         """Yield the name and the definition of every object, or a digest of that."""
         for bucket, kind in list(LISTED.items()) + list(OTHER_RECORDS.items()):
             for key, record in self.each(bucket):
@@ -318,7 +318,7 @@ class Store(object):
 
 
 def digest(record):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return a text that changes with what a record defines, but not with a migration or a task's progress."""
     if "permissions" in record:
         definition = _canonical_json(_authorization_definition(record))
@@ -333,7 +333,7 @@ def _short_digest(content):
 
 
 def _definition(record):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the fields that define a record other than an authorization. Its token counts as it is stored."""
     definition = {field: record[field] for field in set(record).difference(VOLATILE, MIGRATED)}
     definition["token"] = record.get("token")
@@ -341,7 +341,7 @@ def _definition(record):
 
 
 def _authorization_definition(record):
-    # type: (Dict[str, Any]) -> List[Any]
+    # type: (dict[str, t.Any]) -> list[t.Any]
     """Return an authorization's status, owners, token hash and permissions, without those that migrations add."""
     permissions = set()
     for permission in record["permissions"] or ():
@@ -375,7 +375,7 @@ def sqlite_content(path):
 
 
 def tables(path):
-    # type: (str) -> Dict[str, List[Dict[str, Any]]]
+    # type: (str) -> dict[str, list[dict[str, t.Any]]]
     """Return the rows of "migrations" and of TABLES, by table. Return {} if the file is missing, as before 2.1."""
     if not os.path.exists(path):
         return {}
@@ -396,7 +396,7 @@ def tables(path):
 
 
 def _read_tables(database):
-    # type: (Any) -> Dict[str, List[Dict[str, Any]]]
+    # type: (t.Any) -> dict[str, list[dict[str, t.Any]]]
     existing = {name for (name,) in database.execute("SELECT name FROM sqlite_master")}
     rows_by_table = {}
     for table in ["migrations"] + list(TABLES):
@@ -407,7 +407,7 @@ def _read_tables(database):
 
 
 def table_items(rows_by_table):
-    # type: (Dict[str, List[Dict[str, Any]]]) -> Dict[str, Any]
+    # type: (dict[str, list[dict[str, t.Any]]]) -> dict[str, t.Any]
     """Return the definition of each object by name, given the result of tables()."""
     definitions = {}
     for table, kind in TABLES.items():

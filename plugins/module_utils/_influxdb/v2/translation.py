@@ -17,7 +17,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Dict, List, Set  # noqa: F401
 from ..server.settings import same
 from ..server.units import size_in_bytes
 
@@ -97,13 +96,13 @@ OFF = ("0", "0s", "false")
 
 
 def _customized(settings, defaults):
-    # type: (Dict[str, str], Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str], dict[str, str]) -> dict[str, str]
     """Return the settings that differ from their default, or have none."""
     return {name: value for name, value in settings.items() if name not in defaults or not same(value, defaults[name])}
 
 
 def translate(settings, defaults):
-    # type: (Dict[str, str], Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str], dict[str, str]) -> dict[str, str]
     """Return the settings that make 2.x serve like 1.x, apart from its paths."""
     customized = _customized(settings, defaults)
     translated = {}
@@ -140,19 +139,19 @@ def _value_for_2x(name, value):
 
 
 def unused(settings, defaults):
-    # type: (Dict[str, str], Dict[str, str]) -> List[str]
+    # type: (dict[str, str], dict[str, str]) -> list[str]
     """Return the customized settings that 2.x lacks and that need no decision."""
     return sorted(name for name in _not_carried(settings, defaults) if _needs_no_decision(name, settings[name]))
 
 
 def dropped(settings, defaults):
-    # type: (Dict[str, str], Dict[str, str]) -> List[str]
+    # type: (dict[str, str], dict[str, str]) -> list[str]
     """Return the other customized settings that 2.x lacks."""
     return sorted(name for name in _not_carried(settings, defaults) if not _needs_no_decision(name, settings[name]))
 
 
 def _not_carried(settings, defaults):
-    # type: (Dict[str, str], Dict[str, str]) -> Set[str]
+    # type: (dict[str, str], dict[str, str]) -> set[str]
     names = set(_customized(settings, defaults)).difference(COUNTERPARTS, CARRIED)
     if settings.get("[http] https-enabled") == "true":
         names.difference_update(HTTPS)

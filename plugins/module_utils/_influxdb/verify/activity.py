@@ -20,10 +20,10 @@ import bisect
 import itertools
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.job import Lock, wait_until
 from ..._host.paths import path_text, unless_removed
 from ..._host.store import read_json
-from ..._typing import Any, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..formats import tombstones, wal
 from ..formats.shard import names
 from ..formats.sorting import Cursor, Sorter
@@ -41,7 +41,7 @@ class Period(object):
     """
 
     def __init__(self, snapshot):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self.snapshot = snapshot
         self.dirs = {part: os.path.join(snapshot.activity, part) for part in ("data", "wal")}
         self._lock = Lock(os.path.join(snapshot.activity, "lock"))
@@ -49,14 +49,14 @@ class Period(object):
         self.start = self._capture.get("time", snapshot.manifest["taken"])
 
     def _await_capture(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the content of opened.json, after waiting for a process that may still write it. It may be empty."""
         path = os.path.join(self.snapshot.activity, "opened.json")
         wait_until(lambda: os.path.exists(path) or self._lock.is_free(), CAPTURE_TIMEOUT)
         return read_json(path)
 
     def unchanged_files(self, shard):
-        # type: (str) -> Optional[List[str]]
+        # type: (str) -> t.Optional[list[str]]
         """Return the TSM files of the snapshot that a shard still had at the start; None without a capture of it."""
         return self._capture.get("shards", {}).get(path_text(shard))
 
@@ -91,7 +91,7 @@ class Changes(object):
 
     def __init__(self, log):
         # type: (bytes) -> None
-        self.written = set()  # type: Set[Tuple[int, Any]]
+        self.written = set()  # type: set[tuple[int, t.Any]]
         deleted_ranges = []
         for points, deleted in wal.operations(log):
             self.written.update(points)
@@ -99,8 +99,8 @@ class Changes(object):
                 deleted_ranges.append(deleted)
 
         # For a binary search: where each range begins, and the latest end of that range and those before it.
-        self._starts = []  # type: List[int]
-        self._latest_ends = []  # type: List[int]
+        self._starts = []  # type: list[int]
+        self._latest_ends = []  # type: list[int]
         for first, last in sorted(deleted_ranges):
             if self._latest_ends:
                 last = max(last, self._latest_ends[-1])
@@ -121,12 +121,12 @@ class Activity(object):
     """
 
     def __init__(self, periods, shard, later):
-        # type: (Sequence[Period], str, Any) -> None
+        # type: (t.Sequence[Period], str, t.Any) -> None
         self._periods = periods
         self._shard = shard
         self._later = later
         self._log = Sorter()
-        self._cursor = None  # type: Optional[Cursor]
+        self._cursor = None  # type: t.Optional[Cursor]
         self.has_gaps = any(period.has_gaps(shard) for period in periods)
 
     def close(self):

@@ -18,10 +18,10 @@ __metaclass__ = type
 import collections
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._evidence import Remark
 from ..._host.paths import path_text
 from ..._host.store import native
-from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import V2
 from ..api.metadata import INTERNAL, read_metadata, read_shards
 from ..formats import meta_file as metastore
@@ -51,7 +51,7 @@ Disagreement = collections.namedtuple("Disagreement", ["unlisted_name", "sentenc
 
 
 def files_of(dirs):
-    # type: (Dict[str, str]) -> Dict[str, str]
+    # type: (dict[str, str]) -> dict[str, str]
     """Return the paths of a server's metadata by the names that their copies have."""
     if "meta" in dirs:
         return {"meta.db": os.path.join(dirs["meta"], "meta.db")}
@@ -59,13 +59,13 @@ def files_of(dirs):
 
 
 def copies_in(directory):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     """Return the dirs by which Catalog finds such copies in a directory."""
     return {"meta": directory, "bolt": os.path.join(directory, "bolt"), "sqlite": os.path.join(directory, "sqlite")}
 
 
 def exists(dirs):
-    # type: (Dict[str, str]) -> bool
+    # type: (dict[str, str]) -> bool
     """Return whether there is a bolt file or a meta.db."""
     if os.path.isfile(dirs.get("bolt", "")):
         return True
@@ -82,7 +82,7 @@ class Catalog(object):
     """
 
     def __init__(self, dirs):
-        # type: (Dict[str, str]) -> None
+        # type: (dict[str, str]) -> None
         self.is_v2 = "meta" not in dirs or os.path.isfile(dirs.get("bolt", ""))
         if self.is_v2:
             self.path = dirs["bolt"]
@@ -120,14 +120,14 @@ class Catalog(object):
         self._portable = dict(portable_v2(bolt_store))  # the store is too large to keep
 
     def portable(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the items that both 1.x and 2.x can express."""
         if self.is_v2:
             return self._portable
         return dict(portable_v1(self._meta_db))
 
     def changes(self, later, snapshot):
-        # type: (Catalog, Any) -> Dict[str, str]
+        # type: (Catalog, t.Any) -> dict[str, str]
         """Return by name a sentence for each object that a later catalog lacks or defines differently.
 
         snapshot: the one that holds this catalog.
@@ -152,7 +152,7 @@ class Catalog(object):
 
 
 def _shard_time_ranges(portable_items, shard_paths):
-    # type: (Dict[str, Any], Iterable[str]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Iterable[str]) -> dict[str, t.Any]
     """Return the items for the bounds of some shards, without the names of their databases and policies."""
     time_ranges = {}
     for path in shard_paths:
@@ -164,7 +164,7 @@ def _shard_time_ranges(portable_items, shard_paths):
 
 
 def _user_items(users):
-    # type: (List[Dict[str, Any]]) -> Iterator[Tuple[str, Any]]
+    # type: (list[dict[str, t.Any]]) -> t.Iterator[tuple[str, t.Any]]
     """Yield each user of 1.x and each single privilege, so that a wider grant is no loss."""
     for user in users:
         yield USER.format(user["name"]), True
@@ -177,7 +177,7 @@ def _user_items(users):
 
 
 def _database_items(database):
-    # type: (Dict[str, Any]) -> Iterator[Tuple[str, Any]]
+    # type: (dict[str, t.Any]) -> t.Iterator[tuple[str, t.Any]]
     """Yield the name and the definition of a database of 1.x, and of each object in it."""
     name = database["name"]
     yield DATABASE.format(name), database["default_policy"]
@@ -195,7 +195,7 @@ def _database_items(database):
 
 
 def shown(api):
-    # type: (Any) -> Set[str]
+    # type: (t.Any) -> set[str]
     """Return the objects that a server lists, by their names in messages."""
     if V2.applies_to(api.version):
         return set(api.listed())
@@ -218,7 +218,7 @@ def shown(api):
 
 
 def disagreements(api, dirs):
-    # type: (Any, Dict[str, str]) -> List[Disagreement]
+    # type: (t.Any, dict[str, str]) -> list[Disagreement]
     """Return what only the files or only the server has.
 
     The files are read before and after the server's lists, and both reads must disagree with those. A concurrent change
@@ -241,15 +241,15 @@ def disagreements(api, dirs):
 
 
 def compare(snapshots, dirs):
-    # type: (Sequence[Any], Dict[str, str]) -> Tuple[List[Remark], List[str]]
+    # type: (t.Sequence[t.Any], dict[str, str]) -> tuple[list[Remark], list[str]]
     """Return remarks on what was lost since the snapshots, and sentences for what clients or retention changed.
 
     A change is a loss if it was there before the server accepted connections, or if the server's change counter does
     not account for it. Without a capture of that moment, every change is a loss.
     """
     live = Catalog(dirs)
-    lost = set()  # type: Set[str]
-    changed = set()  # type: Set[str]
+    lost = set()  # type: set[str]
+    changed = set()  # type: set[str]
     subjects = {}
     for position, snapshot in enumerate(snapshots):
         if not exists(snapshot.dirs):
@@ -275,7 +275,7 @@ def compare(snapshots, dirs):
 
 
 def _first_capture(snapshots):
-    # type: (Sequence[Any]) -> Optional[Catalog]
+    # type: (t.Sequence[t.Any]) -> t.Optional[Catalog]
     """Return the metadata at the first start after one of these snapshots that was captured, if any was."""
     for snapshot in snapshots:
         copies = copies_in(snapshot.activity)

@@ -20,9 +20,9 @@ import contextlib
 import functools
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._evidence import Remark, sentences_of, subjects_of
 from ..._host.paths import list_dir, os_path, path_text, unless_removed
-from ..._typing import Any, Dict, List, Set, Tuple  # noqa: F401
 from ..formats import integrity, tsm_file
 from ..formats import shard as shards
 from ..formats.errors import Damaged
@@ -41,7 +41,7 @@ class Check(job.Job):
     """Implements influxdb_data_check. Its baseline lets the verification recognize problems that predate the change."""
 
     def __init__(self, params):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         super(Check, self).__init__(params)
         self._sampling = Sampling(
             self, notes={}, trial_follows=bool(params.get("trial_follows")), query_all=bool(params.get("query_all"))
@@ -49,13 +49,13 @@ class Check(job.Job):
         self._only = frozenset(params.get("only") or ())
 
     def shards(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         listed = self.listed_shards()
         stored = [path_text(path) for path in shards.find(self.dirs["data"])]
         return [path for path in stored if path in listed]
 
     def shard(self, task):
-        # type: (Task) -> Dict[str, Any]
+        # type: (Task) -> dict[str, t.Any]
         """Check a shard. If it is damaged, the result has only what was learned until then. Its items:
 
         damage, unserved, skipped: sentences.
@@ -67,10 +67,10 @@ class Check(job.Job):
         note: for later passes (sampling.py).
         counts, names, unqueried, is_deferred: those of the search (unserved.py).
         """
-        result = {}  # type: Dict[str, Any]
+        result = {}  # type: dict[str, t.Any]
         if self._is_left_out(task):
             return result
-        truncations = set()  # type: Set[str]
+        truncations = set()  # type: set[str]
         damage = rounds.lasting_damage(lambda: self._check_shard(task, result, truncations), self.pause)
         result.update(damage=sentences_of(damage), subjects=subjects_of(damage))
         return result
@@ -80,7 +80,7 @@ class Check(job.Job):
         return bool(self._only) and task.path not in self._only
 
     def _check_shard(self, task, result, truncations):
-        # type: (Task, Dict[str, Any], Set[str]) -> None
+        # type: (Task, dict[str, t.Any], set[str]) -> None
         """Read and query a shard, and fill its result. Raises Damaged.
 
         truncations collects where each round has found the WAL to end inside an entry.
@@ -88,7 +88,7 @@ class Check(job.Job):
         directory = self.live_directory(task.path)
         self._examine_files(task)
 
-        search = {}  # type: Dict[str, Any]
+        search = {}  # type: dict[str, t.Any]
         with Outline(self.dirs, os_path(task.path)) as outline:
             result["files"] = {source.name: task.examine(source, self.whole) for source in outline.files}
             integrity.check_index(directory)
@@ -132,7 +132,7 @@ class Check(job.Job):
         """
 
         def look():
-            # type: () -> List[str]
+            # type: () -> list[str]
             with shards.Shard(self.dirs, os_path(path)) as shard:
                 return integrity.type_conflicts(shard, outline.mixed)
 
@@ -152,7 +152,7 @@ class Check(job.Job):
         return str(conflicts[0])
 
     def policy(self, task):
-        # type: (Task) -> Dict[str, Any]
+        # type: (Task) -> dict[str, t.Any]
         """Query the tags of a retention policy, or defer that to the trial.
 
         The result has the digests of the series file: as series_file if the tags are right, and as deferred_series_file
@@ -176,7 +176,7 @@ class Check(job.Job):
         return result
 
     def end(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Check what belongs to no single task, and return the result of influxdb_data_check."""
         expiry_by_path = self.listed_shards()
         paths = [path for path in self.planned_shards() if path in expiry_by_path]
@@ -229,7 +229,7 @@ class Check(job.Job):
         }
 
     def _affected(self):
-        # type: () -> Dict[str, List[str]]
+        # type: () -> dict[str, list[str]]
         """Return the objects that differences between versions can affect, by their row in clients/behavior.py."""
         if isinstance(self.api, Api2):
             return {"drop-measurement-policies": self.api.databases_with_several_policies()}
@@ -241,7 +241,7 @@ class Check(job.Job):
         return {"long-strings": fields}
 
     def _check_metadata(self):
-        # type: () -> Tuple[List[Remark], List[str]]
+        # type: () -> tuple[list[Remark], list[str]]
         """Return the damage to the metadata, and the names of what 2.x stores and does not list."""
         damage = []
         unlisted = []
@@ -254,7 +254,7 @@ class Check(job.Job):
         return damage, unlisted
 
     def _damaged_series_files(self):
-        # type: () -> List[Remark]
+        # type: () -> list[Remark]
         """Return a remark for each database whose series file is damaged."""
         damage = []
         # A start opens the series file of every directory, also those of _internal and of dropped databases.
@@ -265,7 +265,7 @@ class Check(job.Job):
         return damage
 
     def _unseen(self, paths, statistics):
-        # type: (List[str], memory.Statistics) -> List[str]
+        # type: (list[str], memory.Statistics) -> list[str]
         """Return what the server did not reveal, so that the files of these shards could not be compared with it."""
         if not paths:
             return []
@@ -278,10 +278,10 @@ class Check(job.Job):
         return unseen
 
     def _total_sizes(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the SIZES of all shards together, with the work of this check and of later passes."""
         shard_sizes = list(self.results("size").values())
-        total = {}  # type: Dict[str, Any]
+        total = {}  # type: dict[str, t.Any]
         for name in SIZES:
             total[name] = sum(sizes[name] for sizes in shard_sizes)
         total.update(self._later_work())
@@ -290,7 +290,7 @@ class Check(job.Job):
         return total
 
     def _later_work(self):
-        # type: () -> Dict[str, int]
+        # type: () -> dict[str, int]
         """Return how many series a later pass samples, without and with a trial, and the bytes of indexes it reads."""
         work = {"sampled_series": 0, "sampled_after_trial": 0, "listed_bytes": 0}
         sizes = self.results("size")
@@ -312,7 +312,7 @@ def _keeps_field_index(shard_dir):
 
 
 def _long_strings(task, outline):
-    # type: (Task, Outline) -> List[str]
+    # type: (Task, Outline) -> list[str]
     fields = set(outline.long_strings)
     for source in outline.files:
         fields.update(task.long_strings(source))
@@ -321,7 +321,7 @@ def _long_strings(task, outline):
 
 
 def _sizes_of(outline, is_large):
-    # type: (Outline, bool) -> Dict[str, int]
+    # type: (Outline, bool) -> dict[str, int]
     """Return the SIZES of a shard, on which the time of a start and of the queries depends.
 
     cold_series are those that need no query each, even in a tsi1 index that no trial has seen (index_coverage.py).

@@ -27,8 +27,8 @@ import os
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.paths import os_path, path_text, status, unless_removed
-from ..._typing import Any, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401
 from ..api.timestamps import format_time
 from ..formats import column, integrity, keys, tsm_file, wal
 from ..formats.errors import Damaged
@@ -54,7 +54,7 @@ class Comparison(object):
     """
 
     def __init__(self, periods, task, dirs, whole, state):
-        # type: (Sequence[Period], Task, Dict[str, str], bool, Dict[str, Any]) -> None
+        # type: (t.Sequence[Period], Task, dict[str, str], bool, dict[str, t.Any]) -> None
         self._periods = periods
         self._task = task
         self._live_dirs = dirs
@@ -63,9 +63,9 @@ class Comparison(object):
         self._shard = os_path(task.path)
         self._snapshot = periods[0].snapshot
         self._manifest = self._snapshot.files(self._shard)
-        self._capture = None  # type: Any  # the Period whose capture is compared
-        self._live = None  # type: Optional[Shard]
-        self._live_columns = None  # type: Optional[Cursor]
+        self._capture = None  # type: t.Any  # the Period whose capture is compared
+        self._live = None  # type: t.Optional[Shard]
+        self._live_columns = None  # type: t.Optional[Cursor]
         self.counts = state.setdefault("counts", {})
 
     def use_capture(self):
@@ -79,7 +79,7 @@ class Comparison(object):
         return False
 
     def run(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return a sentence for each kind of loss. Raises Damaged."""
         if self._are_files_unchanged():
             return []
@@ -116,14 +116,14 @@ class Comparison(object):
         return self._match_snapshot(_files_by_name(self._live_dirs, self._shard), period=None)
 
     def _files_left_in_snapshot(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return by name the paths of the TSM files that the capture left out, because its snapshot has them."""
         snapshot_dirs = self._capture.snapshot.dirs
         names = self._capture.unchanged_files(self._shard)
         return {name: file_path(snapshot_dirs, self._shard, name) for name in names}
 
     def _captured_files(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return by name a path for each file that the shard had at the capture."""
         paths = _files_by_name(self._capture.dirs, self._shard)
         manifest = self._capture.snapshot.files(self._shard)
@@ -138,7 +138,7 @@ class Comparison(object):
         return paths
 
     def _match_snapshot(self, path_by_name, period):
-        # type: (Dict[str, str], Optional[Period]) -> bool
+        # type: (dict[str, str], t.Optional[Period]) -> bool
         """Return whether some files are those of the snapshot, apart from what the clients of a period have added."""
         if not set(self._manifest).issubset(path_by_name):
             return False
@@ -151,7 +151,7 @@ class Comparison(object):
         return False  # a file was removed meanwhile
 
     def _is_expected_file(self, name, path, period):
-        # type: (str, str, Optional[Period]) -> bool
+        # type: (str, str, t.Optional[Period]) -> bool
         """Return whether a file is as in the snapshot, apart from what the clients of a period have added."""
         expected_size = self._manifest.get(name, {}).get("size", 0)
         is_new = expected_size == 0  # the manifest has no empty files
@@ -216,7 +216,7 @@ class Comparison(object):
             self._task.step()
 
     def _compare_columns(self, key, old_column, new_column, activity):
-        # type: (bytes, List[Any], List[Any], Activity) -> None
+        # type: (bytes, list[t.Any], list[t.Any], Activity) -> None
         """Count the differences in one key, window by window. Each test rules out a window before a costlier one."""
         changes = None
         for start, end, (old_blocks, new_blocks) in column.windows(old_column, new_column):
@@ -231,7 +231,7 @@ class Comparison(object):
             if changes is None:
                 changes = activity.changes_of(key)
             # Where the WAL no longer shows what clients wrote, a point that was flushed in their time counts as theirs.
-            flushed = {}  # type: Dict[int, Any]
+            flushed = {}  # type: dict[int, t.Any]
             if activity.has_gaps:
                 flushed = self._points_flushed_since_start(new_column, start, end)
             live_values = self._live_points(key, start, end) if self._capture else new_values
@@ -240,7 +240,7 @@ class Comparison(object):
                     self._count(_classify(time, old_values, new_values, changes, flushed), key, time)
 
     def _live_points(self, key, start, end):
-        # type: (bytes, int, int) -> Dict[int, Any]
+        # type: (bytes, int, int) -> dict[int, t.Any]
         """Return the values that the live files have in a window. The first call opens them, and run() closes them."""
         if self._live_columns is None:
             self._live = Shard(self._live_dirs, self._shard).__enter__()  # pylint: disable=unnecessary-dunder-call
@@ -248,7 +248,7 @@ class Comparison(object):
         return column.points_between(self._live_columns.get(key, []), start, end)
 
     def _points_flushed_since_start(self, new_column, start, end):
-        # type: (List[Any], int, int) -> Dict[int, Any]
+        # type: (list[t.Any], int, int) -> dict[int, t.Any]
         """Return a window's values in the files of new generations that were written after clients could connect."""
         last_generation = max([0] + [tsm_file.generation(name) for name in self._manifest])
         flushed_parts = []
@@ -285,7 +285,7 @@ class Comparison(object):
 
 
 def _files_by_name(dirs, shard):
-    # type: (Dict[str, str], str) -> Dict[str, str]
+    # type: (dict[str, str], str) -> dict[str, str]
     return {os.path.basename(path): path for path, _info in storage_files(dirs, shard)}
 
 
@@ -300,14 +300,14 @@ def _starts_with(path, prefix_path, prefix_size):
 
 
 def _differing_parts(old_column, new_column, unchanged_files):
-    # type: (List[Any], List[Any], Set[str]) -> Tuple[List[Any], List[Any]]
+    # type: (list[t.Any], list[t.Any], set[str]) -> tuple[list[t.Any], list[t.Any]]
     """Return the parts of two columns that must be compared.
 
     A part that both have is left out, unless it overlaps in time with the others, which it may override or uncover.
     """
 
     def identity(part):
-        # type: (Any) -> Any
+        # type: (t.Any) -> t.Any
         """Return what is equal for two parts only if they have the same content."""
         source, data, tombstones = part
         if source is None:
@@ -329,7 +329,7 @@ def _differing_parts(old_column, new_column, unchanged_files):
 
 
 def _are_identical(old_blocks, new_blocks):
-    # type: (List[column.Block], List[column.Block]) -> bool
+    # type: (list[column.Block], list[column.Block]) -> bool
     """Return whether two lists have the same blocks with the same deletes, without decoding those of a file."""
     if len(old_blocks) != len(new_blocks):
         return False
@@ -342,7 +342,7 @@ def _are_identical(old_blocks, new_blocks):
 
 
 def _differing_times(old_blocks, old_values, new_values):
-    # type: (List[column.Block], Dict[int, Any], Dict[int, Any]) -> List[int]
+    # type: (list[column.Block], dict[int, t.Any], dict[int, t.Any]) -> list[int]
     """Return the timestamps whose values are missing, have another value or type, or were deleted and are back."""
     differing = {time for time, value in old_values.items() if not _is_same(value, new_values.get(time))}
     for block in old_blocks:
@@ -353,7 +353,7 @@ def _differing_times(old_blocks, old_values, new_values):
 
 
 def _is_same(old, new):
-    # type: (Any, Any) -> bool
+    # type: (t.Any, t.Any) -> bool
     """Return whether two values are equal and of the same type in InfluxDB. In Python, 1, 1.0 and True are equal."""
     if old != new:
         return False
@@ -364,7 +364,7 @@ def _is_same(old, new):
 
 
 def _classify(time, old_values, new_values, changes, flushed):
-    # type: (int, Dict[int, Any], Dict[int, Any], Changes, Dict[int, Any]) -> str
+    # type: (int, dict[int, t.Any], dict[int, t.Any], Changes, dict[int, t.Any]) -> str
     """Return the kind of the difference at a timestamp; see the table at the top."""
     if time not in new_values:
         return "deleted" if changes.is_deleted(time) else "missing"

@@ -12,11 +12,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Dict, List, Sequence, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 
 def after_trial(baseline, deferred, passed_shards, passed_policies):
-    # type: (Dict[str, Any], Dict[str, Any], Sequence[str], Sequence[str]) -> Tuple[Dict[str, Any], Dict[str, Any]]
+    # type: (dict[str, t.Any], dict[str, t.Any], t.Sequence[str], t.Sequence[str]) -> tuple[dict[str, t.Any], dict[str, t.Any]]
     """Return the baseline with what a trial has shown, and what is still deferred."""
     passed = set(passed_shards)
     notes = {path: dict(note, is_tried=path in passed) for path, note in baseline.get("served_shards", {}).items()}
@@ -30,20 +30,20 @@ def after_trial(baseline, deferred, passed_shards, passed_policies):
 
 
 def with_sampled_shards(deferred, baseline):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
     """Return what is deferred, together with the large inmem shards, for which the check has taken a sample as enough."""
     shards = set(deferred.get("shards", ())).union(baseline.get("served_shards", ()))
     return dict(deferred, shards=sorted(shards))
 
 
 def paths_of(deferred):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     """Return the shards and retention policies for a second check."""
     return list(deferred.get("shards", ())) + sorted(deferred.get("policies", ()))
 
 
 def with_problems(first, second):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
     """Return the first check's baseline with what a second check has found damaged or unserved.
 
     The second check vouches for nothing: where no trial has passed, the verification still covers every series and tag.

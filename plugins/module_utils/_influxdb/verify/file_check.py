@@ -11,9 +11,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ... import _annotations as t  # noqa: F401
 from ..._evidence import Remark, sentences_of, subjects_of
 from ..._host.paths import os_path, path_text
-from ..._typing import Any, Dict, List, Set  # noqa: F401
 from ..formats import integrity
 from ..formats import shard as shards
 from ..formats.outline import Outline
@@ -26,21 +26,21 @@ class FileCheck(Check):
     """Implements influxdb_data_check with files_only."""
 
     def connect(self):
-        # type: () -> Any
+        # type: () -> t.Any
         return None
 
     def subject(self):
-        # type: () -> List[Any]
+        # type: () -> list[t.Any]
         return ["files", self.state["since"]]  # no later run continues this one
 
     def shards(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         items = catalog.Catalog(self.dirs).items
         stored = [path_text(path) for path in shards.find(self.dirs["data"])]
         return [path for path in stored if "Shard " + path in items]
 
     def _check_shard(self, task, result, truncations):
-        # type: (Task, Dict[str, Any], Set[str]) -> None
+        # type: (Task, dict[str, t.Any], set[str]) -> None
         """Read a shard. A WAL that ends inside an entry is no damage here, because a kill leaves it so."""
         self._examine_files(task)
         with Outline(self.dirs, os_path(task.path)) as outline:
@@ -48,11 +48,11 @@ class FileCheck(Check):
         integrity.check_index(self.live_directory(task.path))
 
     def policy(self, task):
-        # type: (Task) -> Dict[str, Any]
+        # type: (Task) -> dict[str, t.Any]
         return {}
 
     def end(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         damage = rounds.persistent(lambda: integrity.removed_while_open(self.dirs))
         for problem in rounds.persistent(lambda: memory.short_files(self.dirs, self.planned_shards())):
             damage.append(Remark(problem.sentence, (problem.subject,)))

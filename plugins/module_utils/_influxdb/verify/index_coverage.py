@@ -27,7 +27,7 @@ import zlib
 
 from ansible.module_utils.common.text.converters import to_text
 
-from ..._typing import Any, Dict, FrozenSet, Iterator, List, Optional, Set, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api.query import UNQUOTABLE, QueryFailed, TimedOut, halves, quote
 from ..formats import index, keys
 from .probes import STORED_SYSTEM_FIELDS
@@ -60,11 +60,11 @@ class _Measurement(object):
         # type: (bytes) -> None
         self.name = name
         self.series = 0
-        self.first_block_end = None  # type: Optional[int]
-        self._blocks = collections.Counter()  # type: Dict[Tuple[FrozenSet[bytes], bytes], int]
+        self.first_block_end = None  # type: t.Optional[int]
+        self._blocks = collections.Counter()  # type: dict[tuple[frozenset[bytes], bytes], int]
         # Of the series with some tag keys, each has one of these fields.
-        self._fields_by_tag_keys = {}  # type: Dict[FrozenSet[bytes], Set[bytes]]
-        self._values_by_tag_key = collections.defaultdict(set)  # type: Dict[bytes, Set[bytes]]
+        self._fields_by_tag_keys = {}  # type: dict[frozenset[bytes], set[bytes]]
+        self._values_by_tag_key = collections.defaultdict(set)  # type: dict[bytes, set[bytes]]
 
     def add(self, example, layout, count):
         # type: (bytes, index.Layout, int) -> None
@@ -87,7 +87,7 @@ class _Measurement(object):
             self.first_block_end = time
 
     def lookups(self):
-        # type: () -> List[Lookup]
+        # type: () -> list[Lookup]
         """Return a statement for each set of tag keys; none if they would be too many, or cannot name something."""
         if sum(map(len, self._fields_by_tag_keys.values())) > MOST_LOOKUPS or not self._can_be_named():
             return []
@@ -102,7 +102,7 @@ class _Measurement(object):
 
     def _can_be_named(self):
         # type: () -> bool
-        fields = set().union(*self._fields_by_tag_keys.values())  # type: Set[bytes]
+        fields = set().union(*self._fields_by_tag_keys.values())  # type: set[bytes]
         tag_keys = {_text(tag_key) for tag_key in self._values_by_tag_key}
         if fields & STORED_SYSTEM_FIELDS or MEASUREMENT_NAME in tag_keys:
             return False
@@ -110,7 +110,7 @@ class _Measurement(object):
         return not any(UNQUOTABLE.search(name) for name in names)
 
     def _condition(self, tag_keys):
-        # type: (FrozenSet[bytes]) -> str
+        # type: (frozenset[bytes]) -> str
         """Return a condition for each tag key, each after AND."""
         by_values = sorted(tag_keys, key=lambda tag_key: (len(self._values_by_tag_key[tag_key]), tag_key))
         conditions = []
@@ -126,13 +126,13 @@ def _text(name):
 
 
 def _read(outline):
-    # type: (Any) -> List[_Measurement]
+    # type: (t.Any) -> list[_Measurement]
     """Return the measurements in the TSM files of a shard, by name."""
-    by_name = {}  # type: Dict[bytes, _Measurement]
+    by_name = {}  # type: dict[bytes, _Measurement]
     for source in outline.files:
         for piece, series, _position in source.series():
             # This loop runs for every series, so it only groups those that are alike.
-            alike = collections.defaultdict(list)  # type: Dict[Any, List[Tuple[int, bytes]]]
+            alike = collections.defaultdict(list)  # type: dict[t.Any, list[tuple[int, bytes]]]
             for offset, prefix, layout in series:
                 alike[keys.shape_of(prefix), layout].append((offset, prefix))
 
@@ -153,7 +153,7 @@ class IndexCoverage(object):
     """Examines one shard that has neither tombstones nor values in its WAL. bounds: its first and last timestamp."""
 
     def __init__(self, api, task, bounds):
-        # type: (Any, Task, List[int]) -> None
+        # type: (t.Any, Task, list[int]) -> None
         self._api = api
         self._task = task
         self._database, self._policy = api.names(*to_text(task.path).split(os.sep)[:2])
@@ -161,7 +161,7 @@ class IndexCoverage(object):
         self._most_series = MOST_SERIES if api.is_clone else LIVE_MOST_SERIES
 
     def unconfirmed(self, outline):
-        # type: (Any) -> Set[bytes]
+        # type: (t.Any) -> set[bytes]
         """Return the measurements, with their escapes, of which the index may not lead to every series."""
         measurements = _read(outline)
         # The memo is JSON, so it has the places of the measurements, which hold as long as their names are the same.
@@ -183,10 +183,10 @@ class IndexCoverage(object):
         return {one.name for place, one in enumerate(measurements) if place not in confirmed_places}
 
     def _confirmed(self, measurements):
-        # type: (List[_Measurement]) -> Set[bytes]
+        # type: (list[_Measurement]) -> set[bytes]
         """Return the names of those measurements for which every statement returns its sum."""
-        from_start = []  # type: List[Lookup]
-        from_before = []  # type: List[Lookup]
+        from_start = []  # type: list[Lookup]
+        from_before = []  # type: list[Lookup]
         for measurement in measurements:
             if not FEW_SERIES < measurement.series <= self._most_series:
                 continue
@@ -201,7 +201,7 @@ class IndexCoverage(object):
         return names - {lookup.measurement for lookup in self._differing(from_before, self._start - 1)}
 
     def _differing(self, lookups, start):
-        # type: (List[Lookup], int) -> List[Lookup]
+        # type: (list[Lookup], int) -> list[Lookup]
         """Send some statements in one request, and return those that fail or return another sum."""
         if not lookups or self._task.memo.get("has_timed_out"):
             return lookups
@@ -230,9 +230,9 @@ class IndexCoverage(object):
 
 
 def _next_batch(measurements, first):
-    # type: (List[_Measurement], int) -> List[_Measurement]
+    # type: (list[_Measurement], int) -> list[_Measurement]
     """Return the measurements for one request, from a place on."""
-    batch = []  # type: List[_Measurement]
+    batch = []  # type: list[_Measurement]
     series = 0
     for measurement in measurements[first : first + STATEMENTS_PER_REQUEST]:
         series += measurement.series
@@ -243,7 +243,7 @@ def _next_batch(measurements, first):
 
 
 def _sums(tables):
-    # type: (Any) -> Iterator[int]
+    # type: (t.Any) -> t.Iterator[int]
     """Yield the number of blocks in each plan."""
     for table in tables:
         for row in table.get("values") or ():

@@ -21,7 +21,6 @@ import os
 import zlib
 
 from ..._host.paths import list_dir, os_path, status, unless_removed
-from ..._typing import Dict, List, Tuple  # noqa: F401
 from ..formats import series_file
 from ..formats.shard import INDEX_DIRECTORY
 from ..formats.tsm_file import CHUNK, chunks
@@ -36,16 +35,16 @@ class IndexFiles(object):
     def __init__(self, data_dir):
         # type: (str) -> None
         self._data_dir = data_dir
-        self._series_digests = {}  # type: Dict[str, Dict[str, List[int]]]
-        self._verdicts = {}  # type: Dict[Tuple[str, str], bool]
+        self._series_digests = {}  # type: dict[str, dict[str, list[int]]]
+        self._verdicts = {}  # type: dict[tuple[str, str], bool]
 
     def digests(self, shard):
-        # type: (str) -> Dict[str, Dict[str, List[int]]]
+        # type: (str) -> dict[str, dict[str, list[int]]]
         """Return the digests of a shard's "index" and "series" file, by partition and name."""
         return {"index": _digests(self._index(shard)), "series": self.series_digests(shard)}
 
     def series_digests(self, path):
-        # type: (str) -> Dict[str, List[int]]
+        # type: (str) -> dict[str, list[int]]
         """Return the digests of the series file of a shard or a retention policy."""
         directory = self._series_file(path)
         if directory not in self._series_digests:
@@ -53,7 +52,7 @@ class IndexFiles(object):
         return self._series_digests[directory]
 
     def is_index_unchanged(self, shard, digests):
-        # type: (str, Dict[str, List[int]]) -> bool
+        # type: (str, dict[str, list[int]]) -> bool
         """Return whether nothing but compactions has changed a shard's own index."""
         for name, digest in _digests(self._index(shard)).items():
             length, _crc = digest
@@ -65,7 +64,7 @@ class IndexFiles(object):
         return True
 
     def is_index_identical(self, shard, digests):
-        # type: (str, Dict[str, List[int]]) -> bool
+        # type: (str, dict[str, list[int]]) -> bool
         """Return whether not even a compaction has changed a shard's own index. Empty files do not count."""
         return _with_content(_digests(self._index(shard))) == _with_content(digests)
 
@@ -77,7 +76,7 @@ class IndexFiles(object):
         return max([0.0] + [info.st_mtime for info in statuses if info])
 
     def is_series_file_unchanged(self, path, digests):
-        # type: (str, Dict[str, List[int]]) -> bool
+        # type: (str, dict[str, list[int]]) -> bool
         """Return whether the series file of a shard or a retention policy has only gained series."""
         directory = self._series_file(path)
         if not digests:
@@ -100,12 +99,12 @@ class IndexFiles(object):
 
 
 def _with_content(digests):
-    # type: (Dict[str, List[int]]) -> Dict[str, List[int]]
+    # type: (dict[str, list[int]]) -> dict[str, list[int]]
     return {name: [length, checksum] for name, (length, checksum) in digests.items() if length}
 
 
 def _has_only_gained_series(directory, digests):
-    # type: (str, Dict[str, List[int]]) -> bool
+    # type: (str, dict[str, list[int]]) -> bool
     """Return whether the files of a series file begin as they did, and its segments go on with insertions only."""
     for name, (length, checksum) in digests.items():
         if _checksum(os.path.join(directory, name), length) != checksum:
@@ -119,7 +118,7 @@ def _has_only_gained_series(directory, digests):
 
 
 def _file_names(directory):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return PARTITION/NAME for each finished file of an index or a series file."""
     names = []
     partitions = [name for name in list_dir(directory) if name.isdigit()]
@@ -131,7 +130,7 @@ def _file_names(directory):
 
 
 def _digests(directory):
-    # type: (str) -> Dict[str, List[int]]
+    # type: (str) -> dict[str, list[int]]
     """Return the digest of each finished file of an index or a series file, by PARTITION/NAME."""
     digests = {}
     for name in _file_names(directory):

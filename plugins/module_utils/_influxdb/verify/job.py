@@ -26,13 +26,13 @@ import zlib
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
 from ..._evidence import Remark
 from ..._host import workers
 from ..._host.command import run_command
 from ..._host.paths import os_path
 from ..._host.store import native
-from ..._typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb import META_DB
 from ..api import node_client
 from ..api.metadata import INTERNAL
@@ -55,7 +55,7 @@ ARGUMENTS = {
     "reconnect_timeout": {"type": "int", "default": 300},
     "resume": {"type": "str", "no_log": True},  # too large for the system log
     "checkpoint": {"type": "str"},
-}  # type: Dict[str, Dict[str, Any]]
+}  # type: dict[str, dict[str, t.Any]]
 ARGUMENTS.update(DIRECTORY_OPTIONS)
 ARGUMENTS.update(node_client.ARGUMENTS)
 ARGUMENTS.update(workers.ARGUMENTS)
@@ -83,13 +83,13 @@ def lower_io_priority():
 
 
 def _pack(state):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     compressed = zlib.compress(to_bytes(json.dumps(state)))
     return to_native(base64.b64encode(compressed))
 
 
 def _unpack(text):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     content = zlib.decompress(base64.b64decode(text))
     return native(json.loads(to_text(content)))
 
@@ -111,7 +111,7 @@ class Job(object):
     """
 
     def __init__(self, params):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         if params["workers"] < 0:
             raise FleetError("workers is {0}".format(params["workers"]), "a number of processes, or 0 for no limit")
         self.params = params
@@ -120,36 +120,36 @@ class Job(object):
         self.whole = params["level"] == "points"
         self.api = self.connect()
         self.index_files = IndexFiles(self.dirs["data"])
-        self.state = {}  # type: Dict[str, Any]
+        self.state = {}  # type: dict[str, t.Any]
         self.pause = rounds.PAUSE
 
     def connect(self):
-        # type: () -> Any
+        # type: () -> t.Any
         """Return the server's client."""
         return api2.connect(self.params)
 
     def shards(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the paths of the shards to process."""
         raise NotImplementedError
 
     def shard(self, task):
-        # type: (Task) -> Dict[str, Any]
+        # type: (Task) -> dict[str, t.Any]
         """Process a shard, DATABASE/POLICY/ID, and return its result."""
         raise NotImplementedError
 
     def policy(self, task):
-        # type: (Task) -> Dict[str, Any]
+        # type: (Task) -> dict[str, t.Any]
         """Process a retention policy, DATABASE/POLICY, that has tsi1 shards, and return its result."""
         raise NotImplementedError
 
     def end(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the result of the job, after every task has returned its own."""
         raise NotImplementedError
 
     def subject(self):
-        # type: () -> List[Any]
+        # type: () -> list[t.Any]
         """Return what must be the same for an interrupted run's results to hold."""
         options = [self.params.get(name) for name in SUBJECT_OPTIONS]
         # If the server does not say when it started, the current time keeps any checkpoint from matching.
@@ -157,7 +157,7 @@ class Job(object):
         return native([STATE_FORMAT, started] + options)
 
     def run(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Work for about params["interval"] seconds, or to the end if that is 0.
 
         Return the progress, and either the result of end() or "resume", which the next call takes as that option.
@@ -190,7 +190,7 @@ class Job(object):
             self.state = _unpack(resume)
 
     def _new_state(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Plan the tasks, and return a state in which none has begun."""
         task_by_shard = {path: self._plan_shard(path) for path in self.shards()}
         # The largest come first, so that the workers end together.
@@ -215,16 +215,16 @@ class Job(object):
         return PlannedTask(path, size, checksum=zlib.crc32(to_bytes(repr(versions))))
 
     def _planned_tasks(self):
-        # type: () -> List[PlannedTask]
+        # type: () -> list[PlannedTask]
         return [PlannedTask(*task) for task in self.state["tasks"]]
 
     def planned_shards(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the paths of the shards that are tasks, in the order of work."""
         return [task.path for task in self._planned_tasks() if task.size is not None]
 
     def planned_policies(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the paths of the retention policies that are tasks."""
         return [task.path for task in self._planned_tasks() if task.size is None]
 
@@ -248,7 +248,7 @@ class Job(object):
         )
 
     def _adopt_tasks(self, earlier):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         """Keep an earlier state's work on the tasks that are unchanged, and on the unchanged files of the others."""
         earlier_tasks = {tuple(task) for task in earlier["tasks"]}
         for task in self._planned_tasks():
@@ -272,7 +272,7 @@ class Job(object):
         throttle = workers.Throttle(self.params["bandwidth"], process_count)
 
         def run_task(path):
-            # type: (str) -> Tuple[str, Dict[str, Any], Optional[Dict[str, Any]]]
+            # type: (str) -> tuple[str, dict[str, t.Any], t.Optional[dict[str, t.Any]]]
             """Return the path, the memo, and the result, which is None if the task has paused."""
             task = Task(path, self.state["memos"].get(path, {}), deadline, throttle)
             try:
@@ -291,7 +291,7 @@ class Job(object):
                 self.state["results"][path] = result
 
     def _process_count(self, tasks):
-        # type: (List[PlannedTask]) -> int
+        # type: (list[PlannedTask]) -> int
         total_bytes = sum(task.size or 0 for task in tasks)
         if len(tasks) <= 1 or total_bytes <= PARALLEL_BYTES:
             return 1
@@ -299,7 +299,7 @@ class Job(object):
         return min(len(tasks), limit, workers.idle_cores())
 
     def _progress(self):
-        # type: () -> Dict[str, int]
+        # type: () -> dict[str, int]
         memos = self.state["memos"]
         shard_tasks = [task for task in self._planned_tasks() if task.size is not None]
         shards_done = 0
@@ -321,35 +321,35 @@ class Job(object):
         }
 
     def remarks(self, name, path):
-        # type: (str, str) -> List[Remark]
+        # type: (str, str) -> list[Remark]
         """Return the damage or the differences of one task, each with all of the task's subjects."""
         result = self.state["results"][path]
         subjects = result.get("subjects") or result[name]  # the checkpoint of an earlier release has none
         return [Remark(sentence, subjects) for sentence in result[name]]
 
     def gaps(self):
-        # type: () -> List[Remark]
+        # type: () -> list[Remark]
         """Return what the tasks could not query."""
-        gaps = []  # type: List[Remark]
+        gaps = []  # type: list[Remark]
         for path, sentences in sorted(self.results("skipped").items()):
             gaps += [Remark(sentence, ["unqueried|" + path]) for sentence in sentences]
         return gaps
 
     def results(self, name):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Return one item of the tasks' results by path, where it is not empty."""
         return {path: result[name] for path, result in self.state["results"].items() if result.get(name)}
 
     def sentences(self, name):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the sentences that one item of the tasks' results lists, in the order of their paths."""
-        sentences = []  # type: List[str]
+        sentences = []  # type: list[str]
         for _path, task_sentences in sorted(self.results(name).items()):
             sentences += task_sentences
         return sentences
 
     def unqueried_buckets(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the names of the buckets with shards that no query reaches."""
         bucket_ids = sorted({path.split(os.sep)[0] for path in self.results("unqueried")})
         if not bucket_ids:
@@ -371,7 +371,7 @@ class Job(object):
         return os.path.join(self.dirs["data"], os_path(path))
 
     def listed_shards(self):
-        # type: () -> Dict[str, Optional[str]]
+        # type: () -> dict[str, t.Optional[str]]
         """Return the expiry time of each shard that the server lists outside _internal, by its path."""
         expiry_by_path = {}
         for shard in native(self.api.shards()):
@@ -386,7 +386,7 @@ class Job(object):
         return not self.params["cluster"] and META_DB.applies_to(self.api.version)
 
     def metadata_disagreements(self):
-        # type: () -> List[catalog.Disagreement]
+        # type: () -> list[catalog.Disagreement]
         """Return the lasting differences between the metadata in the server's files and what the server lists."""
         if not self.uses_meta_db():
             return []
@@ -398,22 +398,22 @@ class Job(object):
             return [catalog.Disagreement(unlisted_name="", sentence=problem_of(error), subject="metadata")]
 
     def shards_of(self, policy):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the planned shards of a retention policy."""
         return [path for path in self.planned_shards() if os.path.dirname(path) == policy]
 
     def wrong_tags(self, task):
-        # type: (Task) -> Dict[str, Any]
+        # type: (Task) -> dict[str, t.Any]
         """Query the tags of a retention policy, and return these items:
 
         tags: an example for each tag key that selects a foreign series in every round.
         skipped: a sentence if the queries keep failing or selecting nothing, and the policy's directory still exists.
         """
         shards = self.shards_of(task.path)
-        examples = {}  # type: Dict[str, str]
+        examples = {}  # type: dict[str, str]
 
         def wrong_tag_keys():
-            # type: () -> List[str]
+            # type: () -> list[str]
             example_by_key = rounds.despite_errors(
                 lambda: tag_index.wrong_selections(self.api, task, self.dirs, shards)
             )
@@ -434,7 +434,7 @@ class Job(object):
 
 
 def _paths_until(deadline, tasks):
-    # type: (float, List[PlannedTask]) -> Iterator[str]
+    # type: (float, list[PlannedTask]) -> t.Iterator[str]
     """Yield the paths of tasks while there is time. The first always comes, so that every call makes progress."""
     for position, task in enumerate(tasks):
         if position == 0 or time.time() < deadline:
@@ -442,7 +442,7 @@ def _paths_until(deadline, tasks):
 
 
 def _only(memo, *names):
-    # type: (Dict[str, Any], *str) -> Dict[str, Any]
+    # type: (dict[str, t.Any], *str) -> dict[str, t.Any]
     return {name: memo[name] for name in names if name in memo}
 
 

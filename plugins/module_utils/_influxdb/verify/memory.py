@@ -25,10 +25,10 @@ import zlib
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._host import procfs
 from ..._host.paths import list_dir, os_path, path_text, status, unless_removed
 from ..._runtime.current import runtime
-from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb import SHARD_STATISTICS
 from ..api.query import QueryFailed, repeated
 from ..api.timestamps import BILLION, parse_time
@@ -56,13 +56,13 @@ class Statistics(object):
     """The server's statistics of its WALs. were_missing: a call got none, so that a look has not seen the segments."""
 
     def __init__(self, api):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self.api = api
         self.were_missing = False
-        self._closed_bytes_by_shard = {}  # type: Dict[str, int]
+        self._closed_bytes_by_shard = {}  # type: dict[str, int]
 
     def open_shards(self):
-        # type: () -> Optional[Dict[str, int]]
+        # type: () -> t.Optional[dict[str, int]]
         """Return the path of each open shard, with the bytes of closed WAL segments that the server has seen.
 
         Return None if the server reports no shard. A shard that only this response omits keeps its earlier number.
@@ -79,7 +79,7 @@ class Statistics(object):
         return dict(self._closed_bytes_by_shard)
 
     def _rows(self):
-        # type: () -> Any
+        # type: () -> t.Any
         if not SHARD_STATISTICS.applies_to(self.api.version):
             return []
         try:
@@ -89,7 +89,7 @@ class Statistics(object):
 
 
 def problems(statistics, dirs, shards):
-    # type: (Statistics, Dict[str, str], List[str]) -> List[Problem]
+    # type: (Statistics, dict[str, str], list[str]) -> list[Problem]
     """Return the problems of those shards that are open. A change in progress can show up too, so callers repeat it."""
     # The statistics are read before and after the segments, because the server may close or remove one meanwhile.
     before = statistics.open_shards()
@@ -114,13 +114,13 @@ def problems(statistics, dirs, shards):
 
 
 def short_files(dirs, shards):
-    # type: (Dict[str, str], List[str]) -> List[Problem]
+    # type: (dict[str, str], list[str]) -> list[Problem]
     """Return the problems that need no request: the files that have less than a server has written to them."""
     return _short_segments(dirs["wal"], shards) + _short_logs(dirs["data"], shards)
 
 
 def _short_segments(wal_dir, shards):
-    # type: (str, List[str]) -> List[Problem]
+    # type: (str, list[str]) -> list[Problem]
     shard_by_directory = {os.path.realpath(os.path.join(wal_dir, os_path(shard))): shard for shard in shards}
     short = []
     for process in runtime().processes("influxd"):
@@ -134,7 +134,7 @@ def _short_segments(wal_dir, shards):
 
 
 def _skipped_links(data_dir, shard):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return the directories of a shard's database and policy that are symbolic links."""
     policy = os.path.dirname(shard)
     database = os.path.dirname(policy)
@@ -142,7 +142,7 @@ def _skipped_links(data_dir, shard):
 
 
 def _segments(directory):
-    # type: (str) -> List[Segment]
+    # type: (str) -> list[Segment]
     """Return the WAL segments in a directory, in the order of their numbers."""
     segments = []
     for name in list_dir(directory):
@@ -156,7 +156,7 @@ def _segments(directory):
 
 
 def _missing_segments(api, segments, closed_bytes):
-    # type: (Any, List[Segment], int) -> List[int]
+    # type: (t.Any, list[Segment], int) -> list[int]
     """Return the first number of each gap in the segments. closed_bytes: what the server reports for closed ones."""
     # The server knows of a closed segment, and the only one on disk is too small to be that.
     if len(segments) == 1 and closed_bytes > max(SEGMENT_SIZE, segments[0].status.st_size):
@@ -176,7 +176,7 @@ def _missing_segments(api, segments, closed_bytes):
 
 
 def _short_logs(data_dir, shards):
-    # type: (str, List[str]) -> List[Problem]
+    # type: (str, list[str]) -> list[Problem]
     """Return a problem for each log of a tsi1 index that is not valid as far as a server has written it.
 
     A start reads such a log up to its first invalid entry, and silently forgets the series after it.
@@ -198,7 +198,7 @@ def _short_logs(data_dir, shards):
 
 
 def _write_positions(pid, suffix):
-    # type: (int, str) -> List[Tuple[str, int]]
+    # type: (int, str) -> list[tuple[str, int]]
     """Return the path of each file with a suffix that a process has open, and the process's position in it."""
     positions = []
     for descriptor, target in runtime().descriptors(pid).items():

@@ -19,7 +19,7 @@ __metaclass__ = type
 
 import collections
 
-from ..._typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..api.query import UNQUOTABLE
 from ..formats import column, keys
 
@@ -43,20 +43,20 @@ class Probes(object):
     """The probes of a shard. unqueryable: how many series or fields no query can name."""
 
     def __init__(self, shard):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self.unqueryable = 0
         self.shard = shard
-        self._covered_sources = set()  # type: Set[Any]  # TSM files, and None for the WAL
+        self._covered_sources = set()  # type: set[t.Any]  # TSM files, and None for the WAL
 
     def since(self, first_key):
-        # type: (bytes) -> Iterator[Probe]
+        # type: (bytes) -> t.Iterator[Probe]
         """Yield the probes from a key on."""
         current_series = b""
         current_measurement = b""
         needs_point = False  # whether the current series is yet to get a probe
-        covered_fields = set()  # type: Set[bytes]  # of the current measurement
+        covered_fields = set()  # type: set[bytes]  # of the current measurement
         # The chosen values of the current series: by field, under the time and is_first of their probe.
-        chosen = {}  # type: Dict[Tuple[int, bool], Dict[bytes, Any]]
+        chosen = {}  # type: dict[tuple[int, bool], dict[bytes, t.Any]]
 
         # This loop runs for every key. It reads a block only for a key that covers something new.
         for key, parts in self._columns():
@@ -100,8 +100,8 @@ class Probes(object):
             yield probe
 
     def _columns(self):
-        # type: () -> Iterator[Tuple[bytes, List[Any]]]
-        columns = self.shard.columns()  # type: Iterator[Tuple[bytes, List[Any]]]
+        # type: () -> t.Iterator[tuple[bytes, list[t.Any]]]
+        columns = self.shard.columns()  # type: t.Iterator[tuple[bytes, list[t.Any]]]
         return columns
 
     def _needs_series(self, series):
@@ -110,7 +110,7 @@ class Probes(object):
         return True
 
     def _probes_of(self, series, chosen):
-        # type: (bytes, Dict[Tuple[int, bool], Dict[bytes, Any]]) -> List[Probe]
+        # type: (bytes, dict[tuple[int, bool], dict[bytes, t.Any]]) -> list[Probe]
         """Return the probes for the chosen values of a series, and count what no query can name."""
         if not chosen:
             return []
@@ -135,7 +135,7 @@ class Probes(object):
 
 
 def _point_at_end_of(part, parts):
-    # type: (Any, List[Any]) -> Optional[Tuple[int, Any]]
+    # type: (t.Any, list[t.Any]) -> t.Optional[tuple[int, t.Any]]
     """Return the point that a column has at the last timestamp of one of its parts; None if that is deleted."""
     blocks = column.blocks([part])
     if not blocks:
@@ -144,7 +144,7 @@ def _point_at_end_of(part, parts):
 
 
 def _measurement_and_tags(series, series_text):
-    # type: (bytes, str) -> Tuple[str, Tuple[Any, ...]]
+    # type: (bytes, str) -> tuple[str, tuple[t.Any, ...]]
     """Return as text the measurement of a series, and its sorted tags that have a value."""
     if u"\\" in series_text:
         measurement, stored_tags = keys.parse_series(series)
@@ -168,10 +168,10 @@ class SampleProbes(Probes):
     """
 
     def __init__(self, shard, thinning):
-        # type: (Any, int) -> None
+        # type: (t.Any, int) -> None
         super(SampleProbes, self).__init__(shard)
         self._places = {int(SPACING**power) for power in range(0, POWERS, thinning)}
-        self._series_count_by_shape = {}  # type: Dict[Any, int]
+        self._series_count_by_shape = {}  # type: dict[t.Any, int]
 
     def _needs_series(self, series):
         # type: (bytes) -> bool
@@ -187,12 +187,12 @@ class MeasurementProbes(Probes):
     """The probes of some measurements, which are named with their escapes."""
 
     def __init__(self, shard, measurements):
-        # type: (Any, Set[bytes]) -> None
+        # type: (t.Any, set[bytes]) -> None
         super(MeasurementProbes, self).__init__(shard)
         self._measurements = measurements
 
     def _columns(self):
-        # type: () -> Iterator[Tuple[bytes, List[Any]]]
+        # type: () -> t.Iterator[tuple[bytes, list[t.Any]]]
         for key, parts in self.shard.columns():
             series = key.partition(keys.SEPARATOR)[0]
             if keys.measurement_of(series) in self._measurements:

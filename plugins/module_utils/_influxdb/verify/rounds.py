@@ -16,9 +16,9 @@ __metaclass__ = type
 
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._evidence import Remark
-from ..._typing import Any, Callable, Iterable, List  # noqa: F401
 from ..formats.errors import Damaged
 
 ROUNDS = 3
@@ -31,7 +31,7 @@ PAUSE = 0.5
 
 
 def persistent(look, pause=PAUSE):
-    # type: (Callable[[], Iterable[Any]], float) -> List[Any]
+    # type: (t.Callable[[], t.Iterable[t.Any]], float) -> list[t.Any]
     """Return the problems that look() finds in each of several rounds.
 
     A problem that one round lacks is dropped, so look() must not report its own failure in place of what it missed.
@@ -47,12 +47,12 @@ def persistent(look, pause=PAUSE):
 
 
 def lasting_damage(check, pause):
-    # type: (Callable[[], None], float) -> List[Remark]
+    # type: (t.Callable[[], None], float) -> list[Remark]
     """Return an empty list as soon as a check passes, or else a list with a remark on a Damaged that it raises.
 
     A check ends at the first damage that it meets, so a change in progress can hide a lasting one for some rounds.
     """
-    remarks = []  # type: List[Remark]
+    remarks = []  # type: list[Remark]
     for _round in range(MOST_ROUNDS):
         try:
             check()
@@ -66,7 +66,7 @@ def lasting_damage(check, pause):
 
 
 def despite_errors(look):
-    # type: (Callable[[], Any]) -> Any
+    # type: (t.Callable[[], t.Any]) -> t.Any
     """Call look() until it has a result, and raise the error of the last attempt."""
     for _attempt in range(ATTEMPTS - 1):
         try:

@@ -41,8 +41,8 @@ __metaclass__ = type
 
 import os
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.paths import os_path
-from ..._typing import Any, Callable, Dict, Iterable, Optional  # noqa: F401
 from ..._version_rules.influxdb import SERIES_FILES
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
@@ -72,7 +72,7 @@ class Sampling(object):
     """
 
     def __init__(self, job, notes, trial_follows=False, query_all=False):
-        # type: (Any, Dict[str, Dict[str, Any]], bool, bool) -> None
+        # type: (t.Any, dict[str, dict[str, t.Any]], bool, bool) -> None
         self._queries_all = query_all or job.params["cluster"]  # a data node may answer from another replica
         self._trial_follows = trial_follows and not self._queries_all
         self._job = job
@@ -81,10 +81,10 @@ class Sampling(object):
         self._notes = notes
         self._index_files = job.index_files  # type: IndexFiles
         self._counts = SeriesCounts(job.api, job.index_files)
-        self._shard_count = None  # type: Optional[int]
+        self._shard_count = None  # type: t.Optional[int]
 
     def search(self, task, outline, pause, relevant=every_failure):
-        # type: (Task, Any, float, Callable[[Any], Any]) -> Dict[str, Any]
+        # type: (Task, t.Any, float, t.Callable[[t.Any], t.Any]) -> dict[str, t.Any]
         """Return the result of a Search: for a sample if that suffices, otherwise for every series.
 
         For a sample, is_sampled is added; and is_deferred, if it suffices only because a trial follows.
@@ -97,7 +97,7 @@ class Sampling(object):
         return Search(self._api, self._dirs, task, pause).run(Probes(outline), relevant)
 
     def _search_sample(self, task, outline, pause, relevant):
-        # type: (Task, Any, float, Callable[[Any], Any]) -> Optional[Dict[str, Any]]
+        # type: (Task, t.Any, float, t.Callable[[t.Any], t.Any]) -> t.Optional[dict[str, t.Any]]
         """Query a sample, and seek evidence for the index. Return None if every series must be queried after all."""
         outline.excerpt = self._excerpt(task, outline)
         sample = Search(self._api, self._dirs, task, pause, "sample")
@@ -124,7 +124,7 @@ class Sampling(object):
         return dict(rest, unqueryable=rest["unqueryable"] or result["unqueryable"])
 
     def defers_tags(self, shards):
-        # type: (Iterable[str]) -> bool
+        # type: (t.Iterable[str]) -> bool
         """Return whether the trial server is to get the tag queries of a retention policy with these shards."""
         if not self._trial_follows:
             return False
@@ -138,7 +138,7 @@ class Sampling(object):
         return False
 
     def begin_note(self, task, outline):
-        # type: (Task, Any) -> None
+        # type: (Task, t.Any) -> None
         """Record a tsi1 index before the check queries it, so that the note vouches for no later content."""
         if "index_files" in task.memo or not self._has_series_files():
             return
@@ -146,11 +146,11 @@ class Sampling(object):
             task.memo["index_files"] = self._index_files.digests(task.path)
 
     def note(self, task, outline):
-        # type: (Task, Any) -> Dict[str, Any]
+        # type: (Task, t.Any) -> dict[str, t.Any]
         """Return the note for a shard that the check found fully served; empty if later passes cannot sample it."""
         if not self.is_large(outline):
             return {}
-        note = {"series": outline.count_series()}  # type: Dict[str, Any]
+        note = {"series": outline.count_series()}  # type: dict[str, t.Any]
         if self._is_tsi1(task.path):
             if "index_files" not in task.memo:
                 return {}
@@ -166,7 +166,7 @@ class Sampling(object):
         return note
 
     def is_large(self, outline):
-        # type: (Any) -> bool
+        # type: (t.Any) -> bool
         """Return whether querying every series of a shard would exceed its share of the budget."""
         index_bytes = sum(source.index_bytes() for source in outline.files)
         small_index = max(SMALL_INDEX // self._thinning(), min(SMALL_INDEX, TINY_INDEX))
@@ -180,7 +180,7 @@ class Sampling(object):
         return max(1, self._shard_count // SHARES)
 
     def _may_sample(self, path, outline):
-        # type: (str, Any) -> bool
+        # type: (str, t.Any) -> bool
         """Return whether a sample of a shard can suffice, as far as that is known before it is taken."""
         if self._queries_all or not self.is_large(outline):
             return False
@@ -224,7 +224,7 @@ class Sampling(object):
         return self._index_files.is_index_identical(path, note["index_files"]["index"])
 
     def _excerpt(self, task, outline):
-        # type: (Task, Any) -> Optional[Dict[str, Any]]
+        # type: (Task, t.Any) -> t.Optional[dict[str, t.Any]]
         """Return the excerpt of a shard that is a single file, if this task or the check has examined that file."""
         if len(outline.files) != 1 or not outline.is_immutable():
             return None
@@ -245,7 +245,7 @@ class Sampling(object):
 
 
 def is_served(result):
-    # type: (Dict[str, Any]) -> bool
+    # type: (dict[str, t.Any]) -> bool
     """Return whether every query of a Search was sent and returned the stored value."""
     has_failures = result["counts"] or result["deleted"]
     is_incomplete = result["skipped"] or result.get("unqueried")

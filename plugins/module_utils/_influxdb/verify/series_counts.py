@@ -15,7 +15,7 @@ __metaclass__ = type
 import os
 import time
 
-from ..._typing import Any, Dict, Optional  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..._version_rules.influxdb import CURRENT_SERIES_COUNTS
 from .index_files import IndexFiles  # noqa: F401 (read by type comments)
 
@@ -27,14 +27,14 @@ class SeriesCounts(object):
     """One response has all shards, so it is kept."""
 
     def __init__(self, api, index_files):
-        # type: (Any, IndexFiles) -> None
+        # type: (t.Any, IndexFiles) -> None
         self._api = api
         self._index_files = index_files
-        self._count_by_id = {}  # type: Dict[str, int]
-        self._requested_at = None  # type: Optional[float]
+        self._count_by_id = {}  # type: dict[str, int]
+        self._requested_at = None  # type: t.Optional[float]
 
     def of(self, path, expected):
-        # type: (str, int) -> Optional[int]
+        # type: (str, int) -> t.Optional[int]
         """Return the current number for a shard, or None if the server does not tell it.
 
         expected: the number that the caller has found in the files.

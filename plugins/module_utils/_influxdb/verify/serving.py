@@ -24,7 +24,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ..._typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..._version_rules.influxdb import CASTS, RESTART_HIDES_NAMES, SHORT_QUERIES
 from ..api.query import QueryFailed, halves, literal, quote
 from ..api.selection import MICROSECOND, Selection
@@ -76,7 +76,7 @@ def describe(failure):
 
 
 def pack_names(failures):
-    # type: (List[Failure]) -> str
+    # type: (list[Failure]) -> str
     """Return the digests of what is not served, concatenated.
 
     A whole series or field is named as such, because a later check may query another of its keys.
@@ -91,12 +91,12 @@ def pack_names(failures):
 
 
 def newly_unserved(packed):
-    # type: (str) -> Callable[[List[Failure]], List[Failure]]
+    # type: (str) -> t.Callable[[list[Failure]], list[Failure]]
     """Return a function that leaves out the failures that results of pack_names cover."""
     known = {packed[start : start + DIGEST_LENGTH] for start in range(0, len(packed), DIGEST_LENGTH)}
 
     def without_known(failures):
-        # type: (List[Failure]) -> List[Failure]
+        # type: (list[Failure]) -> list[Failure]
         return [failure for failure in failures if known.isdisjoint(_digests(failure))]
 
     return without_known
@@ -126,26 +126,26 @@ class ShardQueries(object):
     """
 
     def __init__(self, api, database, policy, bounds):
-        # type: (Any, str, str, Callable[[], Optional[Tuple[int, int]]]) -> None
+        # type: (t.Any, str, str, t.Callable[[], t.Optional[tuple[int, int]]]) -> None
         """bounds() returns the first and the last timestamp that the server looks for in the shard, or None."""
-        self.failures = []  # type: List[Failure]
-        self.limited = set()  # type: Set[str]
-        self.errors = set()  # type: Set[str]
+        self.failures = []  # type: list[Failure]
+        self.limited = set()  # type: set[str]
+        self.errors = set()  # type: set[str]
         self._api = api
         self._database = database
         self._policy = policy
         self._bounds = bounds
         self._batch_size = PROBES_PER_REQUEST if api.is_clone else LIVE_PROBES_PER_REQUEST
         self._is_chunked = False
-        self._failure_counts = collections.Counter()  # type: Dict[str, int]  # by measurement
-        self._served_fields = set()  # type: Set[Tuple[str, str]]  # each with its measurement
+        self._failure_counts = collections.Counter()  # type: dict[str, int]  # by measurement
+        self._served_fields = set()  # type: set[tuple[str, str]]  # each with its measurement
         self._has_casts = CASTS.applies_to(api.version)
         self._needs_short_queries = SHORT_QUERIES.applies_to(api.version)
         self._tag_cast = u"::tag" if self._has_casts else u""
         self._field_cast = u"::field" if self._has_casts else u""
 
     def query(self, probes):
-        # type: (List[Probe]) -> None
+        # type: (list[Probe]) -> None
         """Query the probes, and add what the server does not return to failures."""
         # Each batch may lower the batch size or reach a limit, so the next one is taken only afterwards.
         wanted = (probe for probe in probes if self._is_wanted(probe.measurement))
@@ -156,7 +156,7 @@ class ShardQueries(object):
             self._query_batch(batch)
 
     def take_failures(self):
-        # type: () -> List[Failure]
+        # type: () -> list[Failure]
         """Return the failures, now with is_field, and forget them."""
         failures = []
         for failure in self.failures:
@@ -176,7 +176,7 @@ class ShardQueries(object):
         return True
 
     def _query_batch(self, batch):
-        # type: (List[Probe]) -> None
+        # type: (list[Probe]) -> None
         """Query some probes in one request, or in several if that is too large."""
         failing = {name for name, count in self._failure_counts.items() if count >= CONFIRMED_ALONE}
         statements = self._statements(batch, separate=failing)
@@ -202,7 +202,7 @@ class ShardQueries(object):
             self._query_batch(batch)
             return
 
-        returned_series = set()  # type: Set[Any]
+        returned_series = set()  # type: set[t.Any]
         if failing:
             returned_series = {(measurement, tags) for measurement, tags, _time in rows}
         for probe, mismatches in zip(batch, mismatches_by_probe):
@@ -215,14 +215,14 @@ class ShardQueries(object):
                 self._query_alone(probe)
 
     def _is_surely_absent(self, probe, returned_series):
-        # type: (Probe, Set[Any]) -> bool
+        # type: (Probe, set[t.Any]) -> bool
         """Return whether a response has no row of a probe's series, although its statement has reached the shard."""
         if (probe.measurement, probe.tags) in returned_series:
             return False
         return self._nearest_time_in_shard(probe) == probe.time
 
     def _query_halves(self, batch):
-        # type: (List[Probe]) -> None
+        # type: (list[Probe]) -> None
         for half in halves(batch):
             self._query_batch([probe for probe in half if self._is_wanted(probe.measurement)])
 
@@ -240,7 +240,7 @@ class ShardQueries(object):
         self._record(probe, mismatches)
 
     def _record(self, probe, mismatches):
-        # type: (Probe, List[Tuple[str, str]]) -> None
+        # type: (Probe, list[tuple[str, str]]) -> None
         """Note a failure for each mismatch, and the other fields of the probe as served."""
         failed_fields = {field for field, _problem in mismatches}
         self._served_fields.update((probe.measurement, field) for field in probe.values if field not in failed_fields)
@@ -268,7 +268,7 @@ class ShardQueries(object):
         return int(min(max(probe.time, first), last))
 
     def _rows_alone(self, probe):
-        # type: (Probe) -> Dict[Any, List[Dict[str, Any]]]
+        # type: (Probe) -> dict[t.Any, list[dict[str, t.Any]]]
         """Query the series of one probe, and return the rows."""
         values_by_tag = {name: [value] for name, value in probe.tags}
         try:
@@ -282,7 +282,7 @@ class ShardQueries(object):
         return self._rows([self._select_alone(probe, [field], values_by_tag) for field in probe.values])
 
     def _select_alone(self, probe, fields, values_by_tag):
-        # type: (Probe, List[str], Dict[str, List[str]]) -> str
+        # type: (Probe, list[str], dict[str, list[str]]) -> str
         """Return the statement for some fields of one probe."""
         # A value outside its shard's range needs a query that reaches the shard. The order puts the value first.
         shard_time = self._nearest_time_in_shard(probe)
@@ -291,12 +291,12 @@ class ShardQueries(object):
         return self._select(fields, [probe.measurement], self._where(values_by_tag), [probe.time, shard_time], limit)
 
     def _statements(self, batch, separate):
-        # type: (List[Probe], Set[str]) -> List[str]
+        # type: (list[Probe], set[str]) -> list[str]
         """Return few statements that cover a batch. separate: the measurements that share a statement with no other."""
         # Series of a pool with the same fields and tag keys share a statement. With LIMIT 1 it returns the first point
         # of each, whenever that is. Other points can share a statement only if they have the same time.
         pools = _pools(batch, separate)
-        alike = collections.defaultdict(list)  # type: Dict[Any, List[Probe]]
+        alike = collections.defaultdict(list)  # type: dict[t.Any, list[Probe]]
         for probe in batch:
             # A statement has one type for each field, and returns nothing for a measurement that has another.
             typed_fields = frozenset(zip(probe.values, map(type, probe.values.values())))
@@ -305,7 +305,7 @@ class ShardQueries(object):
             alike[typed_fields, fixed_time, pools[probe.measurement], tag_keys].append(probe)
 
         # Pools share one too if their series give the same condition.
-        shared = collections.defaultdict(list)  # type: Dict[Any, List[Probe]]
+        shared = collections.defaultdict(list)  # type: dict[t.Any, list[Probe]]
         for (typed_fields, fixed_time, pool, tag_keys), probes in alike.items():
             where = self._where(_values_by_tag(tag_keys, probes))
             only_for = pool if pool in separate else None
@@ -320,7 +320,7 @@ class ShardQueries(object):
         return statements
 
     def _where(self, values_by_tag):
-        # type: (Dict[str, List[str]]) -> str
+        # type: (dict[str, list[str]]) -> str
         """Return a condition for each tag that a query can name, each after AND."""
         names = [name for name in sorted(values_by_tag) if name != MEASUREMENT_NAME]
         conditions = [_any_of(quote(name) + self._tag_cast, values_by_tag[name]) for name in names]
@@ -331,7 +331,7 @@ class ShardQueries(object):
         return quote(self._database, self._policy, measurement)
 
     def _select(self, fields, measurements, where, times, limit=u" LIMIT 1"):
-        # type: (Sequence[str], List[str], str, List[int], str) -> str
+        # type: (t.Sequence[str], list[str], str, list[int], str) -> str
         """Return a statement from the least to the greatest of some times. The limit applies only if those differ."""
         first = min(times)
         last = max(times)
@@ -345,9 +345,9 @@ class ShardQueries(object):
         return u"{0}{1} GROUP BY *{2}".format(selection.select(columns, sources), where, limit)
 
     def _rows(self, statements):
-        # type: (List[str]) -> Dict[Any, List[Dict[str, Any]]]
+        # type: (list[str]) -> dict[t.Any, list[dict[str, t.Any]]]
         """Send statements, and return the rows by (measurement, tags, time). Overlapping shards may each return one."""
-        rows = collections.defaultdict(list)  # type: Dict[Any, List[Dict[str, Any]]]
+        rows = collections.defaultdict(list)  # type: dict[t.Any, list[dict[str, t.Any]]]
         if not statements:
             return rows
         for series in self._api.series(u";".join(statements), self._database, self._is_chunked):
@@ -361,7 +361,7 @@ class ShardQueries(object):
 
 
 def _pools(batch, separate):
-    # type: (List[Probe], Set[str]) -> Dict[str, str]
+    # type: (list[Probe], set[str]) -> dict[str, str]
     """Return for each measurement the first one of its pool. The measurements of a pool share their conditions.
 
     Only those with few probes are pooled. In a large one, the tag values of the others could select many more series.
@@ -376,7 +376,7 @@ def _pools(batch, separate):
 
 
 def _values_by_tag(tag_keys, probes):
-    # type: (Sequence[str], List[Probe]) -> Dict[str, List[str]]
+    # type: (t.Sequence[str], list[Probe]) -> dict[str, list[str]]
     """Return the sorted values of each tag, for probes that all have exactly these tag keys in this order."""
     values_by_tag = {}
     for position, tag_key in enumerate(tag_keys):
@@ -393,7 +393,7 @@ def _common_prefix(first, second):
 
 
 def _any_of(tag, values):
-    # type: (str, List[str]) -> str
+    # type: (str, list[str]) -> str
     """Return a condition that sorted values meet, and few others."""
     if len(values) <= NAMED_VALUES:
         comparisons = [u"{0}={1}".format(tag, literal(value)) for value in values]
@@ -415,7 +415,7 @@ def _any_of(tag, values):
 
 
 def _prefix_length(values):
-    # type: (List[str]) -> int
+    # type: (list[str]) -> int
     """Return the least length at which prefixes tell apart as many values as PREFIXES allows."""
     best_length = 0
     best_count = 1
@@ -439,7 +439,7 @@ def _escape(text):
 
 
 def _mismatches(probe, rows):
-    # type: (Probe, Dict[Any, List[Dict[str, Any]]]) -> List[Tuple[str, str]]
+    # type: (Probe, dict[t.Any, list[dict[str, t.Any]]]) -> list[tuple[str, str]]
     """Return each field of a probe whose value no row has, with what the server does instead."""
     probe_rows = rows.get((probe.measurement, probe.tags, probe.time), [])
     mismatches = []
@@ -457,7 +457,7 @@ def _mismatches(probe, rows):
 
 
 def _is_served_as(stored, served):
-    # type: (Any, Any) -> bool
+    # type: (t.Any, t.Any) -> bool
     """Return whether a value from a JSON response is the stored one."""
     if served is None:
         return False

@@ -34,6 +34,7 @@ import socket
 import sys
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.files import remove_entry
 from ..._host.job import Lock, detach
@@ -41,7 +42,6 @@ from ..._host.paths import os_path, status, unless_removed
 from ..._host.store import make_dir, replace, write_json
 from ..._http.ready import STARTING
 from ..._runtime.current import runtime
-from ..._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ..formats import bolt, integrity, meta_file, tombstones, tsm_file, wal
 from ..formats.shard import ATTEMPTS, names
 from ..formats.shards import CLIENT_FILE
@@ -66,7 +66,7 @@ MetadataCopy = collections.namedtuple("MetadataCopy", ["version", "content"])
 
 
 def watch(snapshot, probe):
-    # type: (Snapshot, Any) -> None
+    # type: (Snapshot, t.Any) -> None
     """Start the process for a server that is about to answer a Probe."""
     metadata = _read_metadata(snapshot, {})
 
@@ -107,7 +107,7 @@ def _release_inherited_files():
 
 
 def _accepts_connections(address):
-    # type: (Tuple[str, int]) -> bool
+    # type: (tuple[str, int]) -> bool
     try:
         with runtime().network():
             socket.create_connection(address, CONNECT_TIMEOUT).close()
@@ -117,7 +117,7 @@ def _accepts_connections(address):
 
 
 def _serves_clients(probe, is_v2):
-    # type: (Any, bool) -> bool
+    # type: (t.Any, bool) -> bool
     """Return whether a client may have reached the data. 2.x can open its port before its shards."""
     if not _accepts_connections((probe.host, probe.port)):
         return False
@@ -125,7 +125,7 @@ def _serves_clients(probe, is_v2):
 
 
 def _wait_and_capture(snapshot, probe, metadata):
-    # type: (Snapshot, Any, Dict[str, MetadataCopy]) -> None
+    # type: (Snapshot, t.Any, dict[str, MetadataCopy]) -> None
     """Poll the port, and capture the server when it accepts a connection. Give up if the snapshot is no longer current.
 
     The time and the metadata that are saved are those from before the last connection that failed, so no client can
@@ -165,7 +165,7 @@ def _is_obsolete(snapshot, activity_inode):
 
 
 def _read_metadata(snapshot, earlier):
-    # type: (Snapshot, Dict[str, MetadataCopy]) -> Dict[str, MetadataCopy]
+    # type: (Snapshot, dict[str, MetadataCopy]) -> dict[str, MetadataCopy]
     """Return a copy of each live metadata file that has content, by name. earlier: copies that may still be current.
 
     If one file is damaged, there are no copies, and the verification uses the live metadata.
@@ -183,7 +183,7 @@ def _read_metadata(snapshot, earlier):
 
 
 def _read_committed(name, path, earlier):
-    # type: (str, str, Optional[MetadataCopy]) -> MetadataCopy
+    # type: (str, str, t.Optional[MetadataCopy]) -> MetadataCopy
     """Return a copy of meta.db, bolt or sqlite that is not in the middle of a change."""
     with io.open(path, "rb", buffering=0) as stream:
         if name == "meta.db":  # the server replaces it as a whole
@@ -205,7 +205,7 @@ def capture(snapshot, opened):
 
     A shard that cannot be captured, for lack of disk space, is compared with its live files instead.
     """
-    record = {"time": opened, "wal": {}, "shards": {}}  # type: Dict[str, Any]
+    record = {"time": opened, "wal": {}, "shards": {}}  # type: dict[str, t.Any]
     files_by_shard = snapshot.manifest["shards"]
     # Shards with several files come first, because the server starts to flush and compact them within a second.
     for shard in sorted(files_by_shard, key=lambda path: len(files_by_shard[path]), reverse=True):
@@ -220,7 +220,7 @@ def capture(snapshot, opened):
 
 
 def _capture_wal(snapshot, shard, opened):
-    # type: (Snapshot, str, float) -> Dict[str, int]
+    # type: (Snapshot, str, float) -> dict[str, int]
     """Save the WAL of a shard, and return the bytes of each segment that no client wrote."""
     live_dir = os.path.join(os_path(snapshot.manifest["dirs"]["wal"]), shard)
     target_dir = os.path.join(snapshot.activity, "wal", shard)
@@ -238,7 +238,7 @@ def _capture_wal(snapshot, shard, opened):
 
 
 def _capture_data(snapshot, shard):
-    # type: (Snapshot, str) -> List[str]
+    # type: (Snapshot, str) -> list[str]
     """Save the tombstones of a shard and the TSM files that its snapshot lacks. Return the names of the others."""
     live_dir = os.path.join(os_path(snapshot.manifest["dirs"]["data"]), shard)
     target_dir = os.path.join(snapshot.activity, "data", shard)

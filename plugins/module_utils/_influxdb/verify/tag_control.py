@@ -18,9 +18,9 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import os_path
-from ..._typing import Any, Callable, Dict, Optional  # noqa: F401
 from ..api.query import QueryFailed, literal, quote
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
@@ -41,7 +41,7 @@ def series_query(policy, tag_key, comparison):
 
 
 def in_shard(api, database, policy, dirs, shard, pace):
-    # type: (Any, str, str, Dict[str, str], str, Callable[[int], None]) -> Dict[str, str]
+    # type: (t.Any, str, str, dict[str, str], str, t.Callable[[int], None]) -> dict[str, str]
     """Return the tags of a shard's control, or {} if it has none. Raises QueryFailed and NothingSelected.
 
     pace receives the number of bytes that were read, and may wait.
@@ -62,7 +62,7 @@ def in_shard(api, database, policy, dirs, shard, pace):
 
 
 def _first_tagged_probe(dirs, path, pace):
-    # type: (Dict[str, str], str, Callable[[int], None]) -> Optional[Probe]
+    # type: (dict[str, str], str, t.Callable[[int], None]) -> t.Optional[Probe]
     try:
         for reads_wal in (False, True):  # a WAL is slow to read, so the TSM files are tried alone first
             with Outline(dirs, path, reads_wal=reads_wal) as outline:
@@ -78,13 +78,13 @@ def _first_tagged_probe(dirs, path, pace):
 
 
 def _usable_tags(probe):
-    # type: (Probe) -> Dict[str, str]
+    # type: (Probe) -> dict[str, str]
     """Return the tags that a condition can name. A literal backslash makes a series key ambiguous."""
     return {name: value for name, value in probe.tags if name != MEASUREMENT_NAME and u"\\" not in name + value}
 
 
 def _is_served(api, database, policy, probe):
-    # type: (Any, str, str, Probe) -> bool
+    # type: (t.Any, str, str, Probe) -> bool
     """Return whether SELECT returns any value of a probe. Raises QueryFailed if it gives no result."""
     queries = ShardQueries(api, database, policy, bounds=lambda: None)
     queries.query([probe])

@@ -25,8 +25,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ... import _annotations as t
 from ..._host.paths import os_path
-from ..._typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..._version_rules.influxdb import V2
 from ..api.query import UNQUOTABLE, literal, quote
 from ..formats import keys
@@ -34,7 +34,7 @@ from ..formats.shard import index_bytes
 from . import tag_control
 from .serving import MEASUREMENT_NAME
 
-Sample = Tuple[str, Dict[str, Set[str]]]
+Sample = t.Tuple[str, t.Dict[str, t.Set[str]]]
 """A tag key, and some of its values by measurement."""
 
 GROUPS = 8
@@ -55,7 +55,7 @@ Group = collections.namedtuple("Group", ["condition", "pattern"])
 
 
 def wrong_selections(api, task, dirs, shards):
-    # type: (Any, Any, Dict[str, str], List[str]) -> Dict[str, str]
+    # type: (t.Any, t.Any, dict[str, str], list[str]) -> dict[str, str]
     """Return an example for each tag key of the task's policy that selects a foreign series.
 
     shards: those of the policy. Raises QueryFailed and tag_control.NothingSelected.
@@ -92,9 +92,9 @@ def wrong_selections(api, task, dirs, shards):
 
 
 def _groups_for(sample, is_large):
-    # type: (Dict[str, Set[str]], bool) -> List[Group]
+    # type: (dict[str, set[str]], bool) -> list[Group]
     """Return the groups to query for a tag key, given some of its values by measurement."""
-    quotable_values = set()  # type: Set[str]
+    quotable_values = set()  # type: set[str]
     most_in_one_measurement = 0
     for values in sample.values():
         quotable = {value for value in values if not UNQUOTABLE.search(value)}
@@ -106,13 +106,13 @@ def _groups_for(sample, is_large):
 
 
 def is_large_policy(dirs, shards):
-    # type: (Dict[str, str], List[str]) -> bool
+    # type: (dict[str, str], list[str]) -> bool
     """Return whether the tags with many values are only sampled in the retention policy with these shards."""
     return sum(index_bytes(dirs, os_path(shard)) or 0 for shard in shards) > SMALL_POLICY
 
 
 def _find_control(api, task, database, policy, dirs, shards):
-    # type: (Any, Any, str, str, Dict[str, str], List[str]) -> Dict[str, str]
+    # type: (t.Any, t.Any, str, str, dict[str, str], list[str]) -> dict[str, str]
     """Return the tags of the first control that these shards have, or {}. The task can pause after each shard."""
     tried = task.memo.setdefault("without_control", {})
     for shard in shards:
@@ -127,7 +127,7 @@ def _find_control(api, task, database, policy, dirs, shards):
 
 
 def _with_control(samples, control):
-    # type: (Iterable[Sample], Dict[str, str]) -> Iterator[Sample]
+    # type: (t.Iterable[Sample], dict[str, str]) -> t.Iterator[Sample]
     """Yield the samples, and then each tag of the control for which the server has listed no value."""
     unlisted = {to_text(tag_key): to_text(value) for tag_key, value in control.items()}
     for tag_key, values in samples:
@@ -139,7 +139,7 @@ def _with_control(samples, control):
 
 
 def _foreign_series(api, database, policy, tag_key, group):
-    # type: (Any, str, str, str, Group) -> Optional[str]
+    # type: (t.Any, str, str, str, Group) -> t.Optional[str]
     """Return the first series that a group's condition selects although it does not belong to the group, or None."""
     query = tag_control.series_query(policy, tag_key, group.condition)
     for table in api.series(query, database):
@@ -162,14 +162,14 @@ def _meets(series, tag_key, pattern):
 
 
 def _sample_from_tag_values(api, database, quoted_policy):
-    # type: (Any, str, str) -> Iterator[Sample]
+    # type: (t.Any, str, str) -> t.Iterator[Sample]
     """Yield each tag key with some of its values."""
     source = quoted_policy + u"./.*/"
     rows = api.query(u"SHOW TAG KEYS FROM " + source, database)
     tag_keys = {row["tagKey"] for row in rows if not UNQUOTABLE.search(row["tagKey"])}
     for tag_key in tag_keys:
         query = u"SHOW TAG VALUES FROM {0} WITH KEY = {1} LIMIT {2}".format(source, quote(tag_key), SAMPLED_VALUES)
-        values = collections.defaultdict(set)  # type: Dict[str, Set[str]]
+        values = collections.defaultdict(set)  # type: dict[str, set[str]]
         for table in api.series(query, database):
             measurement = table.get("name", u"")
             values[measurement].update(row[1] for row in table["values"])  # the columns are key and value
@@ -177,9 +177,9 @@ def _sample_from_tag_values(api, database, quoted_policy):
 
 
 def _sample_from_series(api, database, quoted_policy):
-    # type: (Any, str, str) -> Iterator[Sample]
+    # type: (t.Any, str, str) -> t.Iterator[Sample]
     """Yield the tag keys of some series, each with its values. 2.x lists the tags of the default policy only."""
-    values_by_key = collections.defaultdict(dict)  # type: Dict[str, Dict[str, Set[str]]]
+    values_by_key = collections.defaultdict(dict)  # type: dict[str, dict[str, set[str]]]
     for row in api.stream(u'SHOW SERIES FROM {0}."" LIMIT {1}'.format(quoted_policy, SAMPLED_SERIES), database):
         if u"\\" in row["key"]:
             continue
@@ -193,7 +193,7 @@ def _sample_from_series(api, database, quoted_policy):
 
 
 def _named_groups(sample):
-    # type: (Set[str]) -> List[Group]
+    # type: (set[str]) -> list[Group]
     """Return a group for each of NAMED_VALUES values, which are spread evenly over a larger sample."""
     values = sorted(sample)
     return [_group_of(values[place * len(values) // NAMED_VALUES]) for place in range(NAMED_VALUES)]
@@ -205,7 +205,7 @@ def _group_of(value):
 
 
 def groups(sample):
-    # type: (Set[str]) -> List[Group]
+    # type: (set[str]) -> list[Group]
     """Return at most GROUPS groups for the values of a tag.
 
     A few values are queried one by one. More are grouped by the character at the position where the sample varies most.
@@ -232,7 +232,7 @@ def groups(sample):
 
 
 def _letters_and_digits_at(position, values):
-    # type: (int, Set[str]) -> str
+    # type: (int, set[str]) -> str
     """Return the ASCII letters and digits that some values have at a position, each once and sorted."""
     characters = u"".join(value[position : position + 1] for value in values)
     return u"".join(sorted(set(re.findall(u"[0-9A-Za-z]", characters))))

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import time
 
-from ..._typing import Any, Dict, List, Optional  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..formats import integrity
 
 WORK_PER_SETUP = 2
@@ -25,7 +25,7 @@ class Task(object):
     """memo: what has been done, as JSON. A paused task starts again from the top, and skips what its memo has."""
 
     def __init__(self, path, memo, deadline, throttle):
-        # type: (str, Dict[str, Any], float, Any) -> None
+        # type: (str, dict[str, t.Any], float, t.Any) -> None
         self.path = path
         self.memo = memo
         self._deadline = deadline
@@ -52,17 +52,17 @@ class Task(object):
         self._throttle.add(size)
 
     def examine(self, source, whole):
-        # type: (Any, bool) -> Dict[str, Any]
+        # type: (t.Any, bool) -> dict[str, t.Any]
         """Check a TSM file and return its manifest entry. Raises Damaged."""
         return integrity.examine(source, whole, self._file_state(source), self.step)
 
     def digest(self, source, whole):
-        # type: (Any, bool) -> int
+        # type: (t.Any, bool) -> int
         """Return the checksum of a TSM file, as its manifest entry has it."""
         return int(source.digest(whole, self._file_state(source), self.step))
 
     def excerpt(self, source):
-        # type: (Any) -> Optional[Dict[str, Any]]
+        # type: (t.Any) -> t.Optional[dict[str, t.Any]]
         """Return the number of series and the ranges of a file that was examined whole, if it has an excerpt."""
         excerpt = self._file_state(source).get("excerpt", {})
         if not excerpt.get("ranges"):
@@ -70,12 +70,12 @@ class Task(object):
         return {"series": excerpt["series"], "ranges": excerpt["ranges"]}
 
     def long_strings(self, source):
-        # type: (Any) -> List[str]
+        # type: (t.Any) -> list[str]
         """Return the fields that may have a long string in a file that was examined whole."""
         return list(self._file_state(source).get("long_strings", ()))
 
     def _file_state(self, source):
-        # type: (Any) -> Dict[str, Any]
+        # type: (t.Any) -> dict[str, t.Any]
         """Return the part of the memo that says how far a TSM file has been read."""
         # Hard links share a state, so each byte is read once. Any write to the file gives it a new one.
         identity = "{0.st_dev} {0.st_ino} {0.st_size} {0.st_ctime!r}".format(source.status)

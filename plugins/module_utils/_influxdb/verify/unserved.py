@@ -24,8 +24,8 @@ import struct
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.paths import os_path
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401
 from ..api.timestamps import parse_time
 from ..formats import integrity, keys
 from ..formats.errors import Damaged
@@ -41,7 +41,7 @@ TIMESTAMP = struct.Struct(">q")
 
 
 def every_failure(failures):
-    # type: (List[serving.Failure]) -> List[serving.Failure]
+    # type: (list[serving.Failure]) -> list[serving.Failure]
     """Leave out no failure. This is the filter of a search for which none is known already."""
     return failures
 
@@ -59,7 +59,7 @@ class Search(object):
     """
 
     def __init__(self, api, dirs, task, pause, name="search"):
-        # type: (Any, Dict[str, str], Task, float, str) -> None
+        # type: (t.Any, dict[str, str], Task, float, str) -> None
         self._api = api
         self._dirs = dirs
         self._task = task
@@ -71,7 +71,7 @@ class Search(object):
         self._result = task.memo.setdefault(name, empty_result)
 
     def run(self, probes, relevant=every_failure):
-        # type: (Probes, Callable[[List[serving.Failure]], List[serving.Failure]]) -> Dict[str, Any]
+        # type: (Probes, t.Callable[[list[serving.Failure]], list[serving.Failure]]) -> dict[str, t.Any]
         """Query the probes of an outline, and return the result. relevant leaves out the failures that are known."""
         if not self._query_names:
             self._require_open_files()
@@ -104,14 +104,14 @@ class Search(object):
         return self._result
 
     def shard_bounds(self):
-        # type: () -> Any
+        # type: () -> t.Any
         """Return the first and the last timestamp of the shard, or None. They are requested on first use."""
         if "bounds" not in self._task.memo:
             self._task.memo["bounds"] = self._query_shard_bounds()
         return self._task.memo["bounds"]
 
     def _query_shard_bounds(self):
-        # type: () -> Optional[List[int]]
+        # type: () -> t.Optional[list[int]]
         shard_id = os.path.basename(self._task.path)
         for shard in self._api.shards():
             if str(shard["id"]) == shard_id:
@@ -130,7 +130,7 @@ class Search(object):
             raise Damaged(unopened[0], "the server has not opened it", kind="unopened")
 
     def _confirm_failures(self, relevant, probes):
-        # type: (Callable[[List[serving.Failure]], List[serving.Failure]], Probes) -> None
+        # type: (t.Callable[[list[serving.Failure]], list[serving.Failure]], Probes) -> None
         """Query the series that have failed so far again, and bring the result up to date."""
         result = self._result
         if not result.get("unqueryable"):
@@ -145,14 +145,14 @@ class Search(object):
         result["skipped"] = sorted(skipped)
 
     def _query_suspects(self, suspects, relevant):
-        # type: (Set[bytes], Callable[[List[serving.Failure]], List[serving.Failure]]) -> None
+        # type: (set[bytes], t.Callable[[list[serving.Failure]], list[serving.Failure]]) -> None
         """Add to the result the failures that some series have in every round, and the series that are deleted."""
         result = self._result
-        still_stored = set()  # type: Set[bytes]
-        failure_by_point = {}  # type: Dict[Any, serving.Failure]
+        still_stored = set()  # type: set[bytes]
+        failure_by_point = {}  # type: dict[t.Any, serving.Failure]
 
         def unserved_points():
-            # type: () -> List[Any]
+            # type: () -> list[t.Any]
             # A point is unserved in a round whatever the server does instead, so that one error cannot clear it.
             points = []
             for failure, mentions in self._query_from_live_files(suspects, still_stored):
@@ -176,7 +176,7 @@ class Search(object):
             result.setdefault("deleted_example", keys.printable(min(deleted)))
 
     def _query_from_live_files(self, suspects, still_stored):
-        # type: (Set[bytes], Set[bytes]) -> List[Tuple[serving.Failure, int]]
+        # type: (set[bytes], set[bytes]) -> list[tuple[serving.Failure, int]]
         """Query what the live files have of some series, and add those that have any value to still_stored.
 
         Return each failure with how often the WAL mentions its timestamp. That number differs between the rounds for a
@@ -198,13 +198,13 @@ class _SomeSeries(object):
     """A shard with only some of its series. logs: the WAL's operations on each key that columns() has yielded."""
 
     def __init__(self, shard, wanted):
-        # type: (Shard, Set[bytes]) -> None
-        self.logs = collections.defaultdict(bytes)  # type: Dict[bytes, bytes]
+        # type: (Shard, set[bytes]) -> None
+        self.logs = collections.defaultdict(bytes)  # type: dict[bytes, bytes]
         self._shard = shard
         self._wanted = wanted
 
     def columns(self):
-        # type: () -> Iterator[Tuple[bytes, List[Any]]]
+        # type: () -> t.Iterator[tuple[bytes, list[t.Any]]]
         last_prefix = max(series + keys.SEPARATOR for series in self._wanted)
         for key, parts in self._shard.columns():
             if key[: len(last_prefix)] > last_prefix:

@@ -22,13 +22,13 @@ import collections
 import os
 import time
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list, problem_of
 from ..._evidence import Remark, sentences_of, subjects_of
 from ..._host import change_record
 from ..._host.paths import os_path, path_text, status
 from ..._host.store import read_json
 from ..._text import all_of, plural
-from ..._typing import Any, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401
 from ..._verdict import RESTORED
 from ..api.timestamps import BILLION, parse_time
 from ..formats import integrity, tsm_file
@@ -65,7 +65,7 @@ class Verification(job.Job):
     """
 
     def __init__(self, params):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         self.checked = read_json(os.path.join(os_path(params["backup_dir"]), snapshot.CHECKED))
         # The level of the baseline holds, so that a later run with a lower one cannot clear a failed comparison.
         level = self.checked.get("level", params["level"])
@@ -87,7 +87,7 @@ class Verification(job.Job):
         self._differing_shard_count = 0
 
     def _baseline_before_rollback(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the baseline of a rollback that keeps the current data, and otherwise an empty one."""
         is_restored = any(taken.manifest["purpose"] == snapshot.RESTORE for taken in self.snapshots)
         if not self.is_rollback or is_restored:
@@ -95,20 +95,20 @@ class Verification(job.Job):
         return read_json(os.path.join(self.backup_dir, snapshot.CHECKED_ROLLBACK))
 
     def subject(self):
-        # type: () -> List[Any]
+        # type: () -> list[t.Any]
         return super(Verification, self).subject() + [taken.manifest["taken"] for taken in self.snapshots]
 
     def shards(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         listed = self.listed_shards()
         return [path for path in self._stored_shards() if path in listed]
 
     def _stored_shards(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the shards to verify: those of the snapshots, or without one those of the baseline."""
         if self.params["level"] == "metadata":
             return []
-        paths = set()  # type: Set[str]
+        paths = set()  # type: set[str]
         for taken in self.snapshots:
             paths.update(path for path in taken.manifest["shards"] if os.path.basename(path).isdigit())
         if not self.snapshots:
@@ -118,7 +118,7 @@ class Verification(job.Job):
     # The tasks
 
     def shard(self, task):
-        # type: (Task) -> Dict[str, Any]
+        # type: (Task) -> dict[str, t.Any]
         """Compare the files of a shard, count its values, and query it unless the files differ. The result has:
 
         differences: sentences. subjects: their keys.
@@ -127,7 +127,7 @@ class Verification(job.Job):
         """
         problems = self._lasting_file_problems(task)
         first_comparison = task.memo["compared"].get("0", {})
-        result = {"counts": dict(first_comparison.get("counts", {}))}  # type: Dict[str, Any]
+        result = {"counts": dict(first_comparison.get("counts", {}))}  # type: dict[str, t.Any]
         try:
             problems = problems + self._count_and_query(task, result, needs_queries=not problems)
         except Damaged as error:
@@ -143,7 +143,7 @@ class Verification(job.Job):
         return result
 
     def _lasting_file_problems(self, task):
-        # type: (Task) -> List[str]
+        # type: (Task) -> list[str]
         """Compare the files of a shard in up to rounds.ROUNDS rounds, and return the problems of the last one.
 
         A round that reads live files can catch a change halfway. A capture does not change, so one round is enough.
@@ -172,7 +172,7 @@ class Verification(job.Job):
         return error.sentence + "; the server set {0} aside".format(name_list(rejected))
 
     def _compare_files(self, task):
-        # type: (Task) -> Tuple[List[str], bool]
+        # type: (Task) -> tuple[list[str], bool]
         """Return the problems of the oldest snapshot that has any, and whether another round is needless."""
         states = task.memo.setdefault("compared", {})
         for position, period in enumerate(self.periods):
@@ -195,7 +195,7 @@ class Verification(job.Job):
         return [], True
 
     def _has_lost_files(self, path, later_snapshots):
-        # type: (str, List[snapshot.Snapshot]) -> bool
+        # type: (str, list[snapshot.Snapshot]) -> bool
         """Return whether a shard has lost files since the capture in a way that no client or compaction explains."""
         if path in self._shards_with_removed_files:
             return True
@@ -215,7 +215,7 @@ class Verification(job.Job):
         return any(name in first_files and name not in later_files for name in live_names)
 
     def _count_and_query(self, task, result, needs_queries):
-        # type: (Task, Dict[str, Any], bool) -> List[str]
+        # type: (Task, dict[str, t.Any], bool) -> list[str]
         """Count a shard's values in the first snapshot, and query those in the last that has the shard.
 
         Fill the result, and return a sentence if data is not served. Without such a snapshot, use the live files.
@@ -236,7 +236,7 @@ class Verification(job.Job):
             return self._count_and_query_in(None, task, result, needs_queries)
 
     def _count_and_query_in(self, taken, task, result, needs_queries):
-        # type: (Optional[snapshot.Snapshot], Task, Dict[str, Any], bool) -> List[str]
+        # type: (t.Optional[snapshot.Snapshot], Task, dict[str, t.Any], bool) -> list[str]
         """Do what is left of _count_and_query() with the files of one snapshot, or for None with the live files."""
         dirs = taken.dirs if taken else self.dirs
         with Outline(dirs, os_path(task.path)) as outline:
@@ -277,10 +277,10 @@ class Verification(job.Job):
         return not self.snapshots or bool(self.snapshots[0].files(task.path))
 
     def _count_values(self, task, outline, taken):
-        # type: (Task, Outline, Optional[snapshot.Snapshot]) -> None
+        # type: (Task, Outline, t.Optional[snapshot.Snapshot]) -> None
         """Put the number of values in an outline's shard into the memo. as_stored is 1 if the count is not exact."""
         # The manifest has the counts of the files that were checked before the stop.
-        manifest = {}  # type: Dict[str, Any]
+        manifest = {}  # type: dict[str, t.Any]
         if taken:
             manifest = taken.files(task.path)
         values_by_file = []
@@ -293,14 +293,14 @@ class Verification(job.Job):
         task.memo["count"] = {"values": values, "as_stored": 0 if is_exact else 1}
 
     def policy(self, task):
-        # type: (Task) -> Dict[str, Any]
+        # type: (Task) -> dict[str, t.Any]
         """Query the tags of a retention policy. Each wrong tag key that no baseline knows is a difference."""
         # A tag selects foreign series if the series file has changed under the indexes. If that file has only grown,
         # the check's result holds.
         digests = self._last_check.get("series_files", {}).get(task.path, {})
         if self.index_files.is_series_file_unchanged(task.path, digests):
             return {}
-        wrong_before = set()  # type: Set[str]
+        wrong_before = set()  # type: set[str]
         for baseline in self.baselines:
             wrong_before.update(baseline.get("unserved", {}).get(task.path, {}))
 
@@ -316,7 +316,7 @@ class Verification(job.Job):
     # The record
 
     def end(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> dict[str, t.Any]
         """Return the record as comparison, and whether the caller must also compare a fingerprint."""
         has_baseline = bool(self.checked or self.is_rollback)
         if not self.snapshots and not has_baseline:  # the change is verified by query
@@ -333,7 +333,7 @@ class Verification(job.Job):
             "differences": self._new_metadata_disagreements(),
             "skipped": self.gaps(),
             "snapshot": self.snapshots[-1].number if self.snapshots else 0,
-        }  # type: Dict[str, Any]
+        }  # type: dict[str, t.Any]
         if has_metadata:
             self._add_metadata(record)
         self._add_shards(record, has_metadata)
@@ -350,21 +350,21 @@ class Verification(job.Job):
         return {"comparison": record, "needs_fingerprint": not is_sufficient}
 
     def _in_baselines(self, problem):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the paths or names that any baseline lists as "damaged", "unserved" or "unlisted"."""
-        known = set()  # type: Set[str]
+        known = set()  # type: set[str]
         for baseline in self.baselines:
             known.update(baseline.get(problem, ()))
         return sorted(known)
 
     def _new_metadata_disagreements(self):
-        # type: () -> List[Remark]
+        # type: () -> list[Remark]
         unlisted_before = self._in_baselines("unlisted")
         new = [found for found in self.metadata_disagreements() if found.unlisted_name not in unlisted_before]
         return [Remark(found.sentence, [found.subject]) for found in new]
 
     def _add_metadata(self, record):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         """Add the comparison of the metadata to the record. Metadata that cannot be read is a difference."""
         try:
             lost, changed = catalog.compare(self.snapshots, self.dirs)
@@ -382,7 +382,7 @@ class Verification(job.Job):
             record["notes"].append(note.format(name_list(changed, NAMES_IN_NOTE)))
 
     def _add_shards(self, record, has_metadata):
-        # type: (Dict[str, Any], bool) -> None
+        # type: (dict[str, t.Any], bool) -> None
         """Add the results of the tasks to the record."""
         listed = self.listed_shards()
         differences_by_path = self.results("differences")
@@ -411,7 +411,7 @@ class Verification(job.Job):
             record["notes"].append(note.format(sum(deleted_series.values()), example, first_path))
 
     def _add_unlisted_shards(self, record, paths, has_metadata):
-        # type: (Dict[str, Any], List[str], bool) -> None
+        # type: (dict[str, t.Any], list[str], bool) -> None
         """Add the shards that the server no longer lists: they were dropped, have expired, or are lost."""
         # With metadata, its comparison has decided whether one is lost.
         if not has_metadata:
@@ -438,9 +438,9 @@ class Verification(job.Job):
         return os.path.isdir(self.live_directory(path))
 
     def _add_counts(self, record, counts_by_shard):
-        # type: (Dict[str, Any], List[Dict[str, int]]) -> None
+        # type: (dict[str, t.Any], list[dict[str, int]]) -> None
         """Add the numbers of shards and values to the record, with the notes that explain them."""
-        total = collections.Counter()  # type: Any
+        total = collections.Counter()  # type: t.Any
         for counts in counts_by_shard:
             total.update(counts)
         shard_count = len(counts_by_shard)
@@ -461,7 +461,7 @@ class Verification(job.Job):
             record["notes"].append(note.format(plural(total["deleted"], "value"), total["overwritten"]))
 
     def _series_file_compactions(self):
-        # type: () -> List[Remark]
+        # type: () -> list[Remark]
         """Return a remark for each database with tsi1 shards whose series file the last start has compacted.
 
         The guard against that works only in bash, and the harm shows only when clients create new series.
@@ -483,7 +483,7 @@ class Verification(job.Job):
         return remarks
 
     def _add_missing_snapshots(self, record):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         """Add a skipped part for a restart without any snapshot, and for each snapshot that cannot be read."""
         skipped = []
         if not self.snapshots:
@@ -521,7 +521,7 @@ class Verification(job.Job):
         return bool(parse_time(started[0]) > baseline_status.st_mtime * BILLION)
 
     def _notes_on_samples(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the notes about what the queries have only sampled."""
         notes = []
         sampled_shards = self.results("is_sampled")
@@ -545,7 +545,7 @@ class Verification(job.Job):
         return tag_index.is_large_policy(self.dirs, shards)
 
     def _notes_on_unqueried_data(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the notes about data that was compared in the files, but not with what the server returns."""
         notes = []
         unserved_before = self._in_baselines("unserved")
@@ -563,7 +563,7 @@ class Verification(job.Job):
 
 
 def _split_remarks(record):
-    # type: (Dict[str, Any]) -> None
+    # type: (dict[str, t.Any]) -> None
     """Replace the remarks that a record has collected with their sentences, and put their subjects beside them."""
     for name, subjects_name in (("differences", "difference_subjects"), ("skipped", "gap_subjects")):
         if record[name]:
@@ -572,7 +572,7 @@ def _split_remarks(record):
 
 
 def _with_current_paths(baseline, paths):
-    # type: (Dict[str, Any], Iterable[str]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Iterable[str]) -> dict[str, t.Any]
     """Return a baseline whose problems have the paths that their shards have now. Ids stay between 1.x and 2.x."""
     path_by_id = {os.path.basename(path): path for path in paths}
 
@@ -589,7 +589,7 @@ def _with_current_paths(baseline, paths):
 
 
 def _summary(record):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return the sentence that sums up a record. It says "all" only if nothing was skipped."""
     if record["differences"]:
         return plural(len(record["differences"]), "difference")

@@ -8,11 +8,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Any, Dict  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 
 def observer_of(product):
-    # type: (str) -> Any
+    # type: (str) -> t.Any
     if product == "haproxy":
         from ..._haproxy.observer import HaproxyObserver
 
@@ -23,7 +23,7 @@ def observer_of(product):
 
 
 def swap_hooks(parameters):
-    # type: (Dict[str, Any]) -> Any
+    # type: (dict[str, t.Any]) -> t.Any
     """Return the hooks of a single CouchDB."""
     from ..._couchdb.node.swap_hooks import SingleNodeHooks
 

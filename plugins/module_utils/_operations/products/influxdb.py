@@ -10,11 +10,11 @@ __metaclass__ = type
 
 import os
 
-from ..._typing import Any, Dict, List, Tuple  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 
 def observer_of(product):
-    # type: (str) -> Any
+    # type: (str) -> t.Any
     if product in ("influxdb_data", "influxdb_meta"):
         from ..._influxdb.observe.cluster_observer import DataNodeObserver, MetaNodeObserver
 
@@ -33,7 +33,7 @@ def observer_of(product):
 
 
 def data_changes(parameters, store, node):
-    # type: (Dict[str, Any], Any, Any) -> List[Any]
+    # type: (dict[str, t.Any], t.Any, t.Any) -> list[t.Any]
     """Return a swap's changes to the shards and the metastore."""
     from ..._influxdb.swap import data_changes as changes
 
@@ -41,7 +41,7 @@ def data_changes(parameters, store, node):
 
 
 def snapshots(parameters, store, node):
-    # type: (Dict[str, Any], Any, Any) -> Tuple[List[Any], Any]
+    # type: (dict[str, t.Any], t.Any, t.Any) -> tuple[list[t.Any], t.Any]
     """Return the data changes that belong to a swap's snapshots, and the snapshots."""
     backup_dir = os.path.dirname(store.backup_dir)
     if parameters["conversion"]:
@@ -61,7 +61,7 @@ def remove_snapshots(backup_dir):
 
 
 def swap_hooks(parameters, store, node):
-    # type: (Dict[str, Any], Any, Any) -> Any
+    # type: (dict[str, t.Any], t.Any, t.Any) -> t.Any
     from ..._influxdb.swap import swap_hooks as hooks
 
     return hooks.swap_hooks(parameters, store.backup_dir, node.run_command)

@@ -14,18 +14,18 @@ __metaclass__ = type
 
 from importlib import import_module
 
-from ..._typing import Any  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 
 def part(name):
-    # type: (str) -> Any
+    # type: (str) -> t.Any
     """Return the file couchdb or influxdb of this directory."""
     package, _dot, _own_name = __name__.rpartition(".")
     return import_module(package + "." + name)
 
 
 def observer_of(product):
-    # type: (str) -> Any
+    # type: (str) -> t.Any
     """Return the observer class of a product."""
     if product in ("cloudant", "couchdb", "haproxy"):
         return part("couchdb").observer_of(product)

@@ -11,16 +11,16 @@ __metaclass__ = type
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ... import _release
 from ..._host.account import account_for
-from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..conffiles import staged
 from ..installed import owner_of
 from . import tar_file
 
 
 def detect(names, service, processes, state_dir, run):
-    # type: (Dict[str, Any], Dict[str, Any], List[Dict[str, Any]], str, Callable[..., Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], dict[str, t.Any], list[dict[str, t.Any]], str, t.Callable[..., t.Any]) -> dict[str, t.Any]
     """Return node_info's package fields for an archive install, or {}. names has the keys package and program."""
     program = names["program"]
     if program not in tar_file.TOOLS or names["package"] == "influxdb2":  # 2.x is supported only as a package
@@ -42,7 +42,7 @@ def detect(names, service, processes, state_dir, run):
 
 
 def _find_server(program, service, processes, state_dir):
-    # type: (str, Dict[str, Any], List[Dict[str, Any]], str) -> str
+    # type: (str, dict[str, t.Any], list[dict[str, t.Any]], str) -> str
     """Return the first executable of this name in the service's command, its processes or a staged record, or ""."""
     candidates = (service["exec"] or "").split()
     for process in processes:
@@ -58,7 +58,7 @@ def _find_server(program, service, processes, state_dir):
 
 
 def fields(binary, run, service=None):
-    # type: (str, Callable[..., Any], Optional[Dict[str, Any]]) -> Dict[str, str]
+    # type: (str, t.Callable[..., t.Any], t.Optional[dict[str, t.Any]]) -> dict[str, str]
     """Return name, version and arch of an installed server."""
     server_version = version(binary, run, service)
     return {
@@ -69,7 +69,7 @@ def fields(binary, run, service=None):
 
 
 def version(binary, run, service=None):
-    # type: (str, Callable[..., Any], Optional[Dict[str, Any]]) -> str
+    # type: (str, t.Callable[..., t.Any], t.Optional[dict[str, t.Any]]) -> str
     """Return the version that a server binary prints, or ""."""
     if not os.path.exists(binary):
         return ""
@@ -96,7 +96,7 @@ def _is_elf(path):
 
 
 def binaries(binary, run):
-    # type: (str, Callable[..., Any]) -> Dict[str, str]
+    # type: (str, t.Callable[..., t.Any]) -> dict[str, str]
     """Return the real paths of the server and its installed tools, by name.
 
     Tools are searched beside the server, and beside its real path, which wins. Wrapper scripts and packaged tools are
@@ -114,7 +114,7 @@ def binaries(binary, run):
 
 
 def _is_packaged(path, run):
-    # type: (str, Callable[..., Any]) -> bool
+    # type: (str, t.Callable[..., t.Any]) -> bool
     """Return whether dpkg or rpm owns a file."""
     real_path = os.path.realpath(path)
     return any(owner_of(real_path, manager, run) for manager in ("dpkg", "rpm"))

@@ -17,11 +17,11 @@ __metaclass__ = type
 import os
 import stat
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import files
 from ..._host.command import run_command
 from ..._host.store import read_json, write_json
-from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..conffiles import NoConffiles
 from ..lock import PackageLock
 from ..package_manager import Fields, Installed
@@ -32,7 +32,7 @@ class ArchiveManager(object):
     """Manages the binaries of one service. While STATE_DIR/archive.json exists, an installation is incomplete."""
 
     def __init__(self, binary, state_dir, run=run_command, service=None):
-        # type: (str, str, Callable[..., Any], Any) -> None
+        # type: (str, str, t.Callable[..., t.Any], t.Any) -> None
         self._binary = binary
         self._marker = os.path.join(state_dir, "archive.json")
         self._run = run
@@ -58,7 +58,7 @@ class ArchiveManager(object):
         return Fields(record["name"], record["version"])
 
     def install(self, path, targets=None):
-        # type: (str, Optional[Dict[str, str]]) -> None
+        # type: (str, t.Optional[dict[str, str]]) -> None
         """Replace binaries with those of an archive. targets: their paths by name; by default, the installed ones."""
         targets = targets or installation.binaries(self._binary, self._run)
         was_intact = not os.path.exists(self._marker)
@@ -77,7 +77,7 @@ class ArchiveManager(object):
         os.unlink(self._marker)
 
     def _prepare(self, path, targets):
-        # type: (str, Dict[str, str]) -> List[str]
+        # type: (str, dict[str, str]) -> list[str]
         """Write the new binaries beside their targets, and test the server. Return the targets that the archive has."""
         _discard(targets)
         names = tar_file.extract(path, {name: target + files.NEW for name, target in targets.items()})
@@ -108,14 +108,14 @@ class ArchiveManager(object):
         return False
 
     def remove(self, names):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """Refuse to remove any package."""
         if names:
             raise FleetError("An archive cannot displace the packages {0}".format(", ".join(names)))
 
 
 def _discard(targets):
-    # type: (Dict[str, str]) -> None
+    # type: (dict[str, str]) -> None
     """Remove the new binaries that are not yet in place."""
     for target in targets.values():
         files.discard_new(target)

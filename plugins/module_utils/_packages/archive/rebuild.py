@@ -12,10 +12,10 @@ import hashlib
 import os
 import tarfile
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.command import run_command
-from ..._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from ..conffiles import NoConffiles
 from ..listing import Listing
 from . import installation, tar_file
@@ -28,17 +28,17 @@ class Archives(object):
     cache = "the staging directory"
 
     def __init__(self, binary, run=run_command):
-        # type: (str, Callable[..., Any]) -> None
+        # type: (str, t.Callable[..., t.Any]) -> None
         self.binary = binary
         self.run = run
         self.conffiles = NoConffiles(run)
 
     def file_name(self, record):
-        # type: (Dict[str, Any]) -> str
+        # type: (dict[str, t.Any]) -> str
         return "{name}_{version}_{arch}".format(**record) + self.ending
 
     def fields(self, path):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return name, version and arch of an archive, which must contain the server, and that server's path."""
         archive = tar_file.describe(path)
         server = os.path.basename(self.binary)
@@ -47,7 +47,7 @@ class Archives(object):
         return {"name": archive["name"], "version": archive["version"], "arch": archive["arch"], "binary": self.binary}
 
     def members(self, path):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return the SHA-256 of each file, by name."""
         digests = {}
         for entry in tar_file.entries(path):
@@ -75,7 +75,7 @@ class Archives(object):
             os.chmod(destinations[name], 0o755)
 
     def cached(self, _name):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         return []
 
     def available(self, _name):
@@ -83,17 +83,17 @@ class Archives(object):
         return Listing([], error="", has_failed=False)
 
     def installed(self, _name):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return name, version and arch of the installed server."""
         return installation.fields(self.binary, self.run)
 
     def files(self, _name):
-        # type: (str) -> List[Tuple[str, str]]
+        # type: (str) -> list[tuple[str, str]]
         """Return the name and the path of each installed binary."""
         return sorted(installation.binaries(self.binary, self.run).items())
 
     def build(self, name, files, directory):
-        # type: (str, List[Tuple[str, str]], str) -> str
+        # type: (str, list[tuple[str, str]], str) -> str
         """Pack the installed binaries for a rollback, and return the archive's path."""
         path = os.path.join(directory, "package" + self.ending)
         top = "{name}-{version}/".format(**self.installed(name))

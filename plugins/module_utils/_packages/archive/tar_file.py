@@ -25,9 +25,9 @@ import struct
 import tarfile
 import zlib
 
+from ... import _annotations as t  # noqa: F401
 from ... import _limits, _release
 from ..._errors import FleetError
-from ..._typing import Any, Dict, Iterator, List, Optional  # noqa: F401
 
 SUFFIX = ".tar.gz"
 TOOLS = {"influxd": ("influx", "influx_inspect", "influx_stress", "influx_tsm"), "influxd-meta": ("influxd-ctl",)}
@@ -80,7 +80,7 @@ def architecture(head):
 
 
 def describe(path):
-    # type: (str) -> Dict[str, Any]
+    # type: (str) -> dict[str, t.Any]
     """Validate an archive. Return name, version, arch, binaries (size by name) and configurations (text by name)."""
     binaries = {}
     configurations = {}
@@ -113,7 +113,7 @@ def describe(path):
 
 
 def extract(path, destinations):
-    # type: (str, Dict[str, str]) -> List[str]
+    # type: (str, dict[str, str]) -> list[str]
     """Write binaries to new files that only the owner can use, and return the names that the archive has.
 
     destinations maps names to paths.
@@ -129,7 +129,7 @@ def extract(path, destinations):
 
 
 def entries(path):
-    # type: (str) -> Iterator[Entry]
+    # type: (str) -> t.Iterator[Entry]
     """Yield each binary and configuration file. Every member is validated."""
     _limits.PACKAGE.check(path, os.path.getsize(path))
     seen = set()
@@ -158,14 +158,14 @@ class _Reader(object):
     """A stream that reports read errors as damage, and limits the bytes that are read beyond its allowance."""
 
     def __init__(self, path, stream, limit):
-        # type: (str, Any, _limits.Limit) -> None
+        # type: (str, t.Any, _limits.Limit) -> None
         self._path = path
         self._stream = stream
         self._limit = limit
         self.allowance = 0
 
     def read(self, size=None):
-        # type: (Optional[int]) -> bytes
+        # type: (t.Optional[int]) -> bytes
         try:
             data = self._stream.read(size)
         except _DAMAGED as error:
@@ -218,7 +218,7 @@ def _identify(path, server):
 
 
 def _linked_version(stream):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     """Return the version from the linker flags, which Go 1.18 and later record in a binary, or ""."""
     window = b""
     chunk = stream.read(CHUNK)

@@ -15,7 +15,7 @@ __metaclass__ = type
 import base64
 import tempfile
 
-from ..._typing import Any, Callable, List  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 
 _EMPTY_TAR = b"\0" * 1024
 # The same in each compression format, in base64.
@@ -29,7 +29,7 @@ _COMPRESSED_EMPTY_TAR = {
 
 
 def is_readable(members, run):
-    # type: (str, Callable[[List[str]], Any]) -> bool
+    # type: (str, t.Callable[[list[str]], t.Any]) -> bool
     """Return whether dpkg can unpack a package with these members, such as "control.tar.zst data.tar.zst"."""
     with tempfile.NamedTemporaryFile(prefix="dbfleet-", suffix=".deb") as probe:
         probe.write(b"!<arch>\n" + _member("debian-binary", b"2.0\n"))

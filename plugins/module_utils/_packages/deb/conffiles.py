@@ -15,7 +15,6 @@ import re
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
-from ..._typing import Dict, List  # noqa: F401
 from ..conffiles import Conffile, Conffiles, is_as_recorded, read_bytes
 from . import deb_file
 
@@ -38,7 +37,7 @@ class DebConffiles(Conffiles):
     """dpkg records an MD5 digest for each path."""
 
     def listed(self, name):
-        # type: (str) -> List[Conffile]
+        # type: (str) -> list[Conffile]
         digests = {entry.path: entry.digest for entry in self._entries(name) if not entry.is_obsolete}
         if not digests:
             return []
@@ -46,7 +45,7 @@ class DebConffiles(Conffiles):
         return [Conffile(path, locations.get(path, self.root + path), digests[path]) for path in sorted(digests)]
 
     def obsolete(self, name):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the configuration files that only earlier versions of the package shipped."""
         return [entry.path for entry in self._entries(name) if entry.is_obsolete]
 
@@ -67,7 +66,7 @@ class DebConffiles(Conffiles):
         return os.path.getmtime(conffile_list) > self._built_at(name) + BUILD_SLACK
 
     def vendor_digests(self, name, packages):
-        # type: (str, List[str]) -> List[Dict[str, str]]
+        # type: (str, list[str]) -> list[dict[str, str]]
         sources = [self._md5sums(name)]
         for path in packages:
             try:
@@ -90,7 +89,7 @@ class DebConffiles(Conffiles):
         return max(times) if times else float("inf")
 
     def _md5sums(self, name):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return the digests in a package's md5sums, by path. Rebuilt packages carry the original one.
 
         It lists configuration files if dpkg generated it, but not in Debian's packages.
@@ -109,12 +108,12 @@ class DebConffiles(Conffiles):
         return base + "." + suffix
 
     def _entries(self, name):
-        # type: (str) -> List[Entry]
+        # type: (str) -> list[Entry]
         text = self._query("-W", "-f", "${Conffiles}\\n", name)
         return [Entry(path, digest, is_obsolete=bool(flags)) for path, digest, flags in ENTRY.findall(text)]
 
     def _locations(self, name):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return where each of a package's paths is on disk."""
         return {file.path: self.root + file.location for file in listed_files(self._query("-L", name))}
 
@@ -124,9 +123,9 @@ class DebConffiles(Conffiles):
 
 
 def listed_files(text):
-    # type: (str) -> List[ListedFile]
+    # type: (str) -> list[ListedFile]
     """Parse the output of dpkg-query -L, in which a diversion follows the line of its file."""
-    files = []  # type: List[ListedFile]
+    files = []  # type: list[ListedFile]
     for line in text.splitlines():
         diversion = DIVERTED_TO.match(line)
         if diversion and files:

@@ -14,17 +14,17 @@ import re
 import subprocess
 import tarfile
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.command import PATH
-from ..._typing import Any, Callable, Dict, Set, Tuple  # noqa: F401
 
 CHUNK = 1 << 20
 
 
 def members(path):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     """Return the SHA-256 of each regular file and hard link, by path."""
-    digests = {}  # type: Dict[str, str]
+    digests = {}  # type: dict[str, str]
 
     def visit(archive, member):
         # type: (tarfile.TarFile, tarfile.TarInfo) -> None
@@ -39,10 +39,10 @@ def members(path):
 
 
 def contents(path, wanted):
-    # type: (str, Set[str]) -> Tuple[Dict[str, int], Dict[str, str]]
+    # type: (str, set[str]) -> tuple[dict[str, int], dict[str, str]]
     """Return the size of each of a package's files and the text of the wanted regular ones, both by absolute path."""
-    sizes = collections.OrderedDict()  # type: Dict[str, int]
-    texts = {}  # type: Dict[str, str]
+    sizes = collections.OrderedDict()  # type: dict[str, int]
+    texts = {}  # type: dict[str, str]
 
     def visit(archive, member):
         # type: (tarfile.TarFile, tarfile.TarInfo) -> None
@@ -50,7 +50,7 @@ def contents(path, wanted):
         if not member.isdir():
             sizes[name] = member.size
         if member.isfile() and name in wanted:
-            stream = archive.extractfile(member)  # type: Any
+            stream = archive.extractfile(member)  # type: t.Any
             texts[name] = stream.read().decode("utf-8", "replace")
 
     _each_member(path, visit)
@@ -58,7 +58,7 @@ def contents(path, wanted):
 
 
 def _each_member(path, visit):
-    # type: (str, Callable[[tarfile.TarFile, tarfile.TarInfo], None]) -> None
+    # type: (str, t.Callable[[tarfile.TarFile, tarfile.TarInfo], None]) -> None
     """Call a function for each member, and read the package to its end. Raises FleetError if it is damaged."""
     # ansible-test prefers AnsibleModule.run_command, but this code also runs without a module.
     process = subprocess.Popen(  # pylint: disable=ansible-bad-function
@@ -81,7 +81,7 @@ def _each_member(path, visit):
 
 
 def _digest_of(stream):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     digest = hashlib.sha256()
     chunk = stream.read(CHUNK)
     while chunk:

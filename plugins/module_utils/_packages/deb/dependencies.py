@@ -21,8 +21,8 @@ import shutil
 import stat
 import tempfile
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.error_output import failure_text
-from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from ..package_manager import DISPENSABLE
 from .compression import is_readable
 from .conffiles import listed_files
@@ -46,9 +46,9 @@ RELATED_NAME = re.compile(r"(?:^|,)\s*([^\s,(]+)")
 
 
 def obstacles(package, run):
-    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Callable[[list[str]], t.Any]) -> dict[str, t.Any]
     """Return the part of node_install_info's result that is specific to dpkg."""
-    search_lines = []  # type: List[str]
+    search_lines = []  # type: list[str]
     if package["files"]:
         search_lines = run(["dpkg-query", "-S"] + package["files"]).out.splitlines()
     displaced = owners(package, search_lines, run)
@@ -65,7 +65,7 @@ def obstacles(package, run):
 
 
 def unmet(package, displaced_names, run):
-    # type: (Dict[str, Any], List[str], Callable[[List[str]], Any]) -> List[Dict[str, str]]
+    # type: (dict[str, t.Any], list[str], t.Callable[[list[str]], t.Any]) -> list[dict[str, str]]
     """Return the unmet relations, except for conflicts with the displaced packages."""
     result = _dry_run_empty_package(package, run)
     problems = problems_in(result.out + result.err, package["name"])
@@ -81,7 +81,7 @@ def unmet(package, displaced_names, run):
 
 
 def _dry_run_empty_package(package, run):
-    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Any
+    # type: (dict[str, t.Any], t.Callable[[list[str]], t.Any]) -> t.Any
     """Build an empty package with the same relations, and return the result of its dry run or of the failed build."""
     directory = tempfile.mkdtemp(prefix="dbfleet-")
     control_directory = os.path.join(directory, "DEBIAN")
@@ -103,9 +103,9 @@ def _dry_run_empty_package(package, run):
 
 
 def control_of(package):
-    # type: (Dict[str, Any]) -> str
+    # type: (dict[str, t.Any]) -> str
     """Return the control file of an empty package with the same relations."""
-    relations = collections.OrderedDict()  # type: Dict[str, List[str]]
+    relations = collections.OrderedDict()  # type: dict[str, list[str]]
     for field, tested_field in TESTED_RELATIONS:
         if package["relations"].get(field):
             relations.setdefault(tested_field, []).append(package["relations"][field])
@@ -116,10 +116,10 @@ def control_of(package):
 
 
 def problems_in(text, name):
-    # type: (str, str) -> List[Dict[str, str]]
+    # type: (str, str) -> list[dict[str, str]]
     """Parse dpkg's unmet relations, such as " influxdb pre-depends on curl" followed by "  curl is not installed."."""
     relation_line = re.compile(r" {0} (?:pre-)?(depends on|conflicts with|breaks) (.*)".format(re.escape(name)))
-    problems = []  # type: List[Dict[str, str]]
+    problems = []  # type: list[dict[str, str]]
     for line in text.splitlines():
         relation = relation_line.match(line)
         if relation:
@@ -134,13 +134,13 @@ def problems_in(text, name):
 
 
 def owners(package, search_lines, run):
-    # type: (Dict[str, Any], List[str], Callable[[List[str]], Any]) -> List[Dict[str, Any]]
+    # type: (dict[str, t.Any], list[str], t.Callable[[list[str]], t.Any]) -> list[dict[str, t.Any]]
     """Return the other packages that own files of this one. search_lines: the output of dpkg-query -S.
 
     dpkg does not overwrite such files unless the package declares Replaces.
     """
     replaceable = [package["name"]] + RELATED_NAME.findall(package["relations"].get("Replaces") or "")
-    files_by_owner = collections.OrderedDict()  # type: Dict[str, List[str]]
+    files_by_owner = collections.OrderedDict()  # type: dict[str, list[str]]
     for line in search_lines:
         if DIVERSION.match(line):
             continue
@@ -153,7 +153,7 @@ def owners(package, search_lines, run):
 
 
 def diverted(files, search_lines):
-    # type: (List[str], List[str]) -> List[Dict[str, str]]
+    # type: (list[str], list[str]) -> list[dict[str, str]]
     """Return those of the files that are diverted, each with its destination."""
     # dpkg-query prints a diversion's source and destination on consecutive lines.
     destinations = {}
@@ -172,7 +172,7 @@ def diverted(files, search_lines):
 
 
 def _describe_owner(name, files, new_files, run):
-    # type: (str, List[str], List[str], Callable[[List[str]], Any]) -> Dict[str, Any]
+    # type: (str, list[str], list[str], t.Callable[[list[str]], t.Any]) -> dict[str, t.Any]
     """Describe a conflicting package. needed: why dpkg would refuse to remove it, or ""."""
     version = run(["dpkg-query", "-W", "-f", "${Version}", name]).out
     removal = run(["dpkg"] + DRY_RUN + ["--remove", name])

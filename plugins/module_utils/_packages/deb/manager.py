@@ -13,13 +13,13 @@ import os
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.command import (
     Result,  # noqa: F401
     run_command,
 )
 from ..._host.procfs import read, read_text
-from ..._typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401
 from ..layout import ASIDE, DIRECTORY, FILE, LINK, Change, kind_of
 from ..package_manager import DISPENSABLE, Fields, Installed, PackageManager
 from .conffiles import DebConffiles, listed_files
@@ -51,7 +51,7 @@ class Dpkg(PackageManager):
     program = "dpkg"
 
     def __init__(self, install, sleep, run=run_command, info="/var/lib/dpkg/info"):
-        # type: (Callable[[List[str]], Any], Callable[[float], Any], Callable[..., Result], str) -> None
+        # type: (t.Callable[[list[str]], t.Any], t.Callable[[float], t.Any], t.Callable[..., Result], str) -> None
         super(Dpkg, self).__init__(install, sleep, run)
         self._info = info
 
@@ -92,7 +92,7 @@ class Dpkg(PackageManager):
         return 0.0
 
     def _info_files(self, name, suffix):
-        # type: (str, str) -> List[str]
+        # type: (str, str) -> list[str]
         """Return the two paths that one of dpkg's files for a package may have: without and with an architecture."""
         return [os.path.join(self._info, name + suffix), os.path.join(self._info, name + ":amd64" + suffix)]
 
@@ -106,7 +106,7 @@ class Dpkg(PackageManager):
             return False
 
     def _digests(self, name):
-        # type: (str) -> Set[str]
+        # type: (str) -> set[str]
         """Return the digests in a package's md5sums."""
         for path in self._info_files(name, ".md5sums"):
             try:
@@ -116,7 +116,7 @@ class Dpkg(PackageManager):
         return set()
 
     def changed_paths(self, name):
-        # type: (str) -> List[Change]
+        # type: (str) -> list[Change]
         """Return the operator's links at a package's paths, and the operator's files in place of something else.
 
         dpkg records neither types nor link targets, so they are inferred. Diverted and dispensable paths are left out.
@@ -144,7 +144,7 @@ class Dpkg(PackageManager):
         return changes
 
     def _is_operators_link(self, change, packaged_paths, installed_at):
-        # type: (Change, Dict[str, str], float) -> bool
+        # type: (Change, dict[str, str], float) -> bool
         """Return whether a link at a packaged path is not the package's own, nor the system's."""
         location = self.root + change.path
         directory = os.path.dirname(change.path)
@@ -182,7 +182,7 @@ class Dpkg(PackageManager):
         self._change_keeping_holds(names, INSTALL + list(paths), "install", paths)
 
     def remove(self, names):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """Remove the packages if they are installed, keeping their configuration, and their holds for a rollback."""
         installed_names = [name for name in names if self.installed(name).version]
         if installed_names:
@@ -190,11 +190,11 @@ class Dpkg(PackageManager):
             self._change_keeping_holds(installed_names, argv, "remove", installed_names)
 
     def _change_keeping_holds(self, names, argv, verb, objects):
-        # type: (List[str], List[str], str, Iterable[str]) -> None
+        # type: (list[str], list[str], str, t.Iterable[str]) -> None
         """Run a command that changes these packages, and set their holds again even if it fails."""
         selections = self._run(["dpkg", "--get-selections"] + names).out.splitlines()
         holds = [line for line in selections if line.endswith("hold")]
-        prefix = []  # type: List[str]
+        prefix = []  # type: list[str]
         if self.lock.has_frontend():  # dpkg would otherwise try to take that lock itself
             prefix = ["env", "DPKG_FRONTEND_LOCKED=1"]
         with self._changing(names):
@@ -206,7 +206,7 @@ class Dpkg(PackageManager):
 
 
 def _files_and_directories(paths, md5sums):
-    # type: (Iterable[str], str) -> Dict[str, str]
+    # type: (t.Iterable[str], str) -> dict[str, str]
     """Return the type of each packaged path that has a digest (FILE), or other paths below it (DIRECTORY)."""
     kinds = {}
     for line in md5sums.splitlines():

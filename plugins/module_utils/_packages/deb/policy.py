@@ -14,7 +14,7 @@ import tempfile
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ..._typing import Any, Callable, Dict, List  # noqa: F401
+from ... import _annotations as t  # noqa: F401
 from ..order import is_newer
 
 STATUS = "Package: {name}\nStatus: install ok installed\nVersion: {version}\nArchitecture: {arch}\nDescription: x\n"
@@ -24,7 +24,7 @@ INSTALLED_WITH_NEGATIVE_PRIORITY = re.compile(r"(?m)^ \*\*\* \S+ -\d+")
 
 
 def pins(package, run):
-    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> List[str]
+    # type: (dict[str, t.Any], t.Callable[[list[str]], t.Any]) -> list[str]
     """Return how apt's preferences oppose a version: at most one message."""
     if not glob.glob("/etc/apt/preferences") and not glob.glob("/etc/apt/preferences.d/*"):
         return []
@@ -38,7 +38,7 @@ def pins(package, run):
 
 
 def _policy_if_installed(package, run):
-    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> str
+    # type: (dict[str, t.Any], t.Callable[[list[str]], t.Any]) -> str
     """Return the output of apt-cache policy for a status file in which this version is installed."""
     with tempfile.NamedTemporaryFile(prefix="dbfleet-") as status:
         status.write(to_bytes(STATUS.format(**package)))

@@ -15,10 +15,10 @@ import re
 import shutil
 import stat
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.command import run_command
-from ..._typing import Any, Callable, Dict, List, Tuple  # noqa: F401
 from .. import description, installed
 from ..listing import Listing, error_of
 from ..order import newest_first
@@ -42,7 +42,7 @@ class Debs(object):
     refresh_advice = "refresh the node's package lists (apt-get update)"
 
     def __init__(self, run=run_command, root="", cache=CACHE):
-        # type: (Callable[[List[str]], Any], str, str) -> None
+        # type: (t.Callable[[list[str]], t.Any], str, str) -> None
         self.run = run
         self.root = root
         self.cache = cache
@@ -51,7 +51,7 @@ class Debs(object):
     # Package files
 
     def fields(self, path):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return name, version and arch of a package."""
         result = self.run(["dpkg-deb", "-f", path, "Package", "Version", "Architecture"])
         if result.rc != 0:
@@ -64,12 +64,12 @@ class Debs(object):
         }
 
     def file_name(self, record):
-        # type: (Dict[str, Any]) -> str
+        # type: (dict[str, t.Any]) -> str
         """Return the conventional file name, with an epoch's colon escaped as apt does."""
         return "{0}_{1}_{2}.deb".format(record["name"], record["version"].replace(":", "%3a"), record["arch"])
 
     def members(self, path):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return the SHA-256 of each regular file and hard link, by path."""
         return deb_file.members(path)
 
@@ -89,7 +89,7 @@ class Debs(object):
         """Accept any file: apt verifies only repositories, and dpkg applies debsig-verify itself."""
 
     def describe(self, path):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Return the description of a package that was verified."""
         control = {name: self.run(["dpkg-deb", "-I", path, name]).out for name in description.CONTROL_FILES}
         return description.of_deb(control, lambda wanted: deb_file.contents(path, wanted))
@@ -97,7 +97,7 @@ class Debs(object):
     # Cache and repositories
 
     def cached(self, name):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the package's files in apt's download cache."""
         return sorted(glob.glob(os.path.join(self.cache, name + "_*.deb")), reverse=True)
 
@@ -129,7 +129,7 @@ class Debs(object):
     # Rebuilding
 
     def installed(self, name):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Return name, version and arch of a fully installed package."""
         package = installed.dpkg_package(name, self.run, self.root)
         status = package["status"] if package else "unknown"
@@ -139,7 +139,7 @@ class Debs(object):
         return package
 
     def files(self, name):
-        # type: (str) -> List[Tuple[str, str]]
+        # type: (str) -> list[tuple[str, str]]
         """Return the package path and the disk path of each installed file that exists.
 
         Raises FleetError if a file is missing that is neither a configuration file nor dispensable.
@@ -166,7 +166,7 @@ class Debs(object):
         return present
 
     def build(self, name, files, directory):
-        # type: (str, List[Tuple[str, str]], str) -> str
+        # type: (str, list[tuple[str, str]], str) -> str
         """Rebuild an installed package with its scripts, and return its path in directory."""
         tree = os.path.join(directory, "tree")
         os.mkdir(tree)
@@ -186,7 +186,7 @@ class Debs(object):
         return package
 
     def _paths_with_digest(self, name):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the paths in the package's md5sums, if it has one."""
         paths = []
         for control_file in self._control_files(name):
@@ -200,16 +200,16 @@ class Debs(object):
         return paths
 
     def _control_files(self, name):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the scripts and lists that dpkg keeps for a package, each named PACKAGE.KIND."""
         return self.run(["dpkg-query", "--control-path", name]).out.splitlines()
 
     def _conffiles(self, name):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         return [conffile.path for conffile in self.conffiles.listed(name)]
 
     def _write_control_directory(self, name, tree, packed_paths):
-        # type: (str, str, List[str]) -> None
+        # type: (str, str, list[str]) -> None
         """Write DEBIAN/ with the control fields and the package's scripts and lists."""
         directory = os.path.join(tree, "DEBIAN")
         os.mkdir(directory)
@@ -225,7 +225,7 @@ class Debs(object):
 
 
 def _read_lines(path):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     with io.open(path, encoding="utf-8", errors="replace") as stream:
         return stream.read().splitlines()
 
@@ -242,10 +242,10 @@ def control_fields(text):
 
 
 def copy_tree(files, tree):
-    # type: (List[Tuple[str, str]], str) -> None
+    # type: (list[tuple[str, str]], str) -> None
     """Copy files (path in the package, path on disk) below tree with owners, modes, times, symbolic and hard links."""
     directories = {os.path.dirname(path) for path, _location in files}
-    copy_by_inode = {}  # type: Dict[Tuple[int, int], str]
+    copy_by_inode = {}  # type: dict[tuple[int, int], str]
     for path, location in files:
         copy = tree + path
         links.make_dirs(os.path.dirname(copy), 0o755)  # it may have been deleted together with a configuration file

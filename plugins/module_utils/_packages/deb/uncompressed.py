@@ -11,10 +11,10 @@ __metaclass__ = type
 import os
 import shutil
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.command import run_command
 from ..._host.files import sync_path
 from ..._host.store import make_dir
-from ..._typing import IO  # noqa: F401
 
 # A package is an ar archive of debian-binary, control.tar.* and data.tar.*. Each member has a header of text fields.
 MAGIC = b"!<arch>\n"
@@ -98,7 +98,7 @@ def _write_copy(path, copy):
 
 
 def _read_member(source):
-    # type: (IO[bytes]) -> bytes
+    # type: (t.IO[bytes]) -> bytes
     """Return the next member with its header."""
     header = source.read(HEADER_BYTES)
     return header + source.read(_padded_size(header))

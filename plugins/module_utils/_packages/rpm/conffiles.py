@@ -11,7 +11,6 @@ __metaclass__ = type
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
-from ..._typing import Dict, List  # noqa: F401
 from ..conffiles import LINK, Conffile, Conffiles
 from . import rpm_file
 
@@ -20,7 +19,7 @@ class RpmConffiles(Conffiles):
     """rpm records the package's header."""
 
     def listed(self, name):
-        # type: (str) -> List[Conffile]
+        # type: (str) -> list[Conffile]
         conffiles = []
         table = self._query(name, "[%{FILENAMES}\t%{FILEFLAGS}\t%{FILEDIGESTS}\t%{FILELINKTOS}\n]")
         for line in table.splitlines():
@@ -40,7 +39,7 @@ class RpmConffiles(Conffiles):
         return self._query(name, "%{BUILDHOST} %{RPMVERSION} %{PAYLOADFLAGS}") == "(none) 4.8.0 1"
 
     def vendor_digests(self, name, packages):
-        # type: (str, List[str]) -> List[Dict[str, str]]
+        # type: (str, list[str]) -> list[dict[str, str]]
         sources = []
         for package in packages:
             try:

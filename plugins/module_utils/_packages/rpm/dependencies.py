@@ -18,8 +18,8 @@ import re
 import shutil
 import tempfile
 
+from ... import _annotations as t  # noqa: F401
 from ..._host.error_output import failure_text
-from ..._typing import Any, Callable, Dict, List  # noqa: F401
 from . import rpm_file
 from .policy import Policy
 
@@ -33,7 +33,7 @@ NAMED_FILES = 3
 
 
 def obstacles(package, run):
-    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any], t.Callable[[list[str]], t.Any]) -> dict[str, t.Any]
     """Return the part of node_install_info's result that is specific to rpm."""
     installed = run(["rpm", "-q", package["name"]])
     policy = Policy(run)
@@ -48,7 +48,7 @@ def obstacles(package, run):
 
 
 def unmet(package, run):
-    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> List[Dict[str, str]]
+    # type: (dict[str, t.Any], t.Callable[[list[str]], t.Any]) -> list[dict[str, str]]
     """Return the unmet relations, by testing an empty package that has them."""
     directory = tempfile.mkdtemp(prefix="dbfleet-")
     try:
@@ -69,7 +69,7 @@ def unmet(package, run):
 
 
 def _header_of(package):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return the tags of a package's name, version, architecture and relations."""
     epoch, _colon, version_and_release = package["version"].rpartition(":")
     version, _dash, release = version_and_release.rpartition("-")
@@ -81,7 +81,7 @@ def _header_of(package):
 
 
 def problem(line):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     """Parse a line about an unmet relation. Return {} for any other line."""
     needed = NEEDED.match(line)
     if needed:
@@ -101,7 +101,7 @@ def problem(line):
 
 
 def _is_met(relation, package, run):
-    # type: (str, Dict[str, Any], Callable[[List[str]], Any]) -> bool
+    # type: (str, dict[str, t.Any], t.Callable[[list[str]], t.Any]) -> bool
     """Return whether the package's own files, or a package of another name, meet a relation."""
     _verb, _space, name = relation.rpartition(" ")
     if name in package["files"]:
@@ -110,7 +110,7 @@ def _is_met(relation, package, run):
 
 
 def file_conflicts(package, run):
-    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> List[Dict[str, str]]
+    # type: (dict[str, t.Any], t.Callable[[list[str]], t.Any]) -> list[dict[str, str]]
     """Return a conflict with each other package that owns files of this one, which rpm does not overwrite."""
     existing = [path for path in package["files"] if os.path.isfile(path)]
     if not existing:

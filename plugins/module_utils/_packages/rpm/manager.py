@@ -21,7 +21,6 @@ import stat
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._host.store import read_json
-from ..._typing import List  # noqa: F401
 from ..installed import RPM_VERSION
 from ..layout import DIRECTORY, FILE, LINK, Change, kind_of
 from ..order import without_epoch
@@ -89,7 +88,7 @@ class Rpm(PackageManager):
             return False
 
     def changed_paths(self, name):
-        # type: (str) -> List[Change]
+        # type: (str) -> list[Change]
         changes = []
         for line in self._query("[%{FILENAMES}\t%{FILEMODES}\t%{FILEFLAGS}\t%{FILELINKTOS}\n]", name):
             cells = to_native(line).split("\t")
@@ -130,7 +129,7 @@ class Rpm(PackageManager):
             raise self._failure(problem, output)
 
     def remove(self, names):
-        # type: (List[str]) -> None
+        # type: (list[str]) -> None
         """Remove the packages if they are installed."""
         installed_names = [name for name in names if self._versions(name)]
         if installed_names:
@@ -145,7 +144,7 @@ class Rpm(PackageManager):
             self._change(["rpm", "-e", "--justdb", "--noscripts", "--nodeps"] + stale, "forget", stale)
 
     def _versions(self, name):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the versions on record, in the order of their installation."""
         records = []
         for line in self._query("%{INSTALLTIME}\t" + RPM_VERSION + "\n", name):
@@ -155,7 +154,7 @@ class Rpm(PackageManager):
         return [record.version for record in records]
 
     def _query(self, query, name):
-        # type: (str, str) -> List[str]
+        # type: (str, str) -> list[str]
         """Return the lines that rpm prints for a query format, or none if the package is not installed."""
         result = self._run(["rpm", "-q", "--qf", query, name])
         if result.rc != 0:

@@ -20,10 +20,10 @@ import glob
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host.error_output import failure_text
 from ..._host.procfs import read_text
-from ..._typing import Any, Callable, Dict, List, Optional  # noqa: F401
 from ..signing_keys import rpm_remedy
 from . import rpm_file
 
@@ -48,14 +48,14 @@ class Policy(object):
     """A node's rules for packages. root prefixes the paths of configuration files in tests."""
 
     def __init__(self, run, root=""):
-        # type: (Callable[[List[str]], Any], str) -> None
+        # type: (t.Callable[[list[str]], t.Any], str) -> None
         self._run = run
         self._root = root
         existing = [path for path in MAIN_FILES if os.path.exists(root + path)]
         self._main_file = existing[0] if existing else MAIN_FILES[0]
 
     def refused(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the rule against each of the traits of a package file (rpm_file.traits) that the node refuses.
 
         Of several rules against one trait, the last below is named.
@@ -85,7 +85,7 @@ class Policy(object):
         self._require_accepted(path)
 
     def require_download(self, path, repositories):
-        # type: (str, List[str]) -> None
+        # type: (str, list[str]) -> None
         """Raise FleetError if the node refuses a package that was downloaded from one of these repositories."""
         # Download commands skip gpgcheck; zypper has applied its own.
         sections = self._repositories()
@@ -97,7 +97,7 @@ class Policy(object):
         self._require_accepted(path)
 
     def locks(self, name, version, arch):
-        # type: (str, str, str) -> List[str]
+        # type: (str, str, str) -> list[str]
         """Return how the versionlock plugin opposes a version: at most one message."""
         spellings = _lock_spellings(name, version, arch)
         for path in self._lock_lists():
@@ -108,7 +108,7 @@ class Policy(object):
         return []
 
     def _lock_lists(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the path of the list of each enabled versionlock plugin."""
         paths = []
         for directory in LOCK_PLUGINS:
@@ -135,12 +135,12 @@ class Policy(object):
             raise FleetError("rpm refuses it: " + failure_text(result), remedy=REMEDY, reason="package-refused")
 
     def _main_section(self, path):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return the settings in [main] of a configuration file."""
         return _read_sections(self._root + path).get("main", {})
 
     def _repositories(self):
-        # type: () -> Dict[str, Dict[str, str]]
+        # type: () -> dict[str, dict[str, str]]
         """Return the sections of the main file and of all repository files. The first of each name counts."""
         sections = _read_sections(self._root + self._main_file)
         directories = self._main_section(self._main_file).get("reposdir", REPOSITORIES)
@@ -152,12 +152,12 @@ class Policy(object):
 
 
 def _is_on(value):
-    # type: (Optional[str]) -> bool
+    # type: (t.Optional[str]) -> bool
     return (value or "").lower() in ("1", "true", "yes", "on")
 
 
 def _gpgcheck_of(settings, default):
-    # type: (Dict[str, str], Optional[str]) -> Optional[str]
+    # type: (dict[str, str], t.Optional[str]) -> t.Optional[str]
     """Return a section's setting for the signatures of packages, under either of its names."""
     if "pkg_gpgcheck" in settings:
         return settings["pkg_gpgcheck"]
@@ -165,7 +165,7 @@ def _gpgcheck_of(settings, default):
 
 
 def _lock_spellings(name, version, arch):
-    # type: (str, str, str) -> List[str]
+    # type: (str, str, str) -> list[str]
     """Return the forms in which a versionlock entry can name a package."""
     epoch, _colon, bare_version = version.rpartition(":")
     forms = [
@@ -178,7 +178,7 @@ def _lock_spellings(name, version, arch):
 
 
 def _operators_lock_entries(text, name):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return a versionlock list's entries for a package, except those that this collection wrote."""
     names_package = re.compile(r"!?(?:\d+:)?{0}-[\d*]".format(re.escape(name)))
     lines = [line.strip() for line in text.splitlines()]
@@ -186,7 +186,7 @@ def _operators_lock_entries(text, name):
 
 
 def _opposing_entries(entries, spellings):
-    # type: (List[str], List[str]) -> List[str]
+    # type: (list[str], list[str]) -> list[str]
     """Return the entries that exclude a version or, if none names it, those that lock the package to others."""
     matching = [entry for entry in entries if fnmatch.filter(spellings, entry.lstrip(EXCLUDE))]
     if matching:
@@ -195,10 +195,10 @@ def _opposing_entries(entries, spellings):
 
 
 def _read_sections(path):
-    # type: (str) -> Dict[str, Dict[str, str]]
+    # type: (str) -> dict[str, dict[str, str]]
     """Read an INI file. ConfigParser raises errors where dnf does not, and an error would hide a rule."""
-    sections = {}  # type: Dict[str, Dict[str, str]]
-    current = {}  # type: Dict[str, str]
+    sections = {}  # type: dict[str, dict[str, str]]
+    current = {}  # type: dict[str, str]
     for line in read_text(path).splitlines():
         section = SECTION.match(line)
         setting = SETTING.match(line)

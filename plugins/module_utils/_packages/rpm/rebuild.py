@@ -18,10 +18,10 @@ import shutil
 import stat
 import subprocess
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.command import PATH, run_command
-from ..._typing import Any, Callable, Dict, Iterator, List, Set, Tuple  # noqa: F401
 from .. import description, installed
 from ..layout import DIRECTORY, LINK, kind_of
 from ..listing import Listing, error_of
@@ -70,7 +70,7 @@ class Rpms(object):
     refresh_advice = "refresh the node's package lists (yum makecache, or zypper refresh)"
 
     def __init__(self, run=run_command, root="", caches=CACHES):
-        # type: (Callable[[List[str]], Any], str, Tuple[str, ...]) -> None
+        # type: (t.Callable[[list[str]], t.Any], str, tuple[str, ...]) -> None
         self.run = run
         self.root = root
         self.conffiles = RpmConffiles(run, root)
@@ -81,21 +81,21 @@ class Rpms(object):
     # Package files
 
     def fields(self, path):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return name, version and arch of a package."""
         metadata = rpm_file.read_metadata(path)
         return {"name": metadata.name, "version": metadata.version, "arch": metadata.arch}
 
     def file_name(self, record):
-        # type: (Dict[str, Any]) -> str
+        # type: (dict[str, t.Any]) -> str
         """Return the conventional file name, which omits the epoch."""
         return "{0}-{1}.{2}.rpm".format(record["name"], without_epoch(record["version"]), record["arch"])
 
     def members(self, path):
-        # type: (str) -> Dict[str, str]
+        # type: (str) -> dict[str, str]
         """Return the SHA-256 of each regular file, by path."""
-        digests = {}  # type: Dict[str, str]
-        hard_links = {}  # type: Dict[int, List[str]]
+        digests = {}  # type: dict[str, str]
+        hard_links = {}  # type: dict[int, list[str]]
         for entry in self._entries(path):
             if not stat.S_ISREG(entry.mode):
                 continue
@@ -129,13 +129,13 @@ class Rpms(object):
         self.policy.require_file(path)
 
     def describe(self, path):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Return the description of a package that was verified."""
         metadata = rpm_file.read_metadata(path)
         return description.of_rpm(metadata, rpm_file.read_traits(path), lambda wanted: self._texts(path, wanted))
 
     def _texts(self, path, wanted):
-        # type: (str, Set[str]) -> Dict[str, str]
+        # type: (str, set[str]) -> dict[str, str]
         texts = {}
         for entry in self._entries(path):
             if entry.path in wanted:
@@ -143,7 +143,7 @@ class Rpms(object):
         return texts
 
     def _entries(self, path):
-        # type: (str) -> Iterator[rpm_file.Entry]
+        # type: (str) -> t.Iterator[rpm_file.Entry]
         """Yield a package's entries. rpm2cpio supports the same compressions as the node's rpm."""
         # ansible-test prefers AnsibleModule.run_command, but this code also runs without a module.
         process = subprocess.Popen(  # pylint: disable=ansible-bad-function
@@ -166,7 +166,7 @@ class Rpms(object):
     # Cache and repositories
 
     def cached(self, name):
-        # type: (str) -> List[str]
+        # type: (str) -> list[str]
         """Return the package's files in the yum, dnf or zypper cache, which is usually empty."""
         paths = []
         for cache in self._caches:
@@ -182,7 +182,7 @@ class Rpms(object):
         return listing
 
     def _list_available(self, name):
-        # type: (str) -> Tuple[List[Available], Listing]
+        # type: (str) -> tuple[list[Available], Listing]
         """Return each version with its repository, and their summary, using the first tool that the node has."""
         for command in LISTINGS:
             tool = command[0]
@@ -212,7 +212,7 @@ class Rpms(object):
         raise FleetError("{0} {1} could not be downloaded: {2}".format(name, version, "; ".join(errors) or NO_TOOL))
 
     def _repositories_of(self, name, version):
-        # type: (str, str) -> List[str]
+        # type: (str, str) -> list[str]
         """Return the repositories that are known to have a version. Their settings decide about its signature."""
         listed, listing = self._list_available(name)
         repositories = [available.repository for available in listed if available.version == version]
@@ -223,7 +223,7 @@ class Rpms(object):
     # Rebuilding
 
     def installed(self, name):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Return name, version and arch of a fully installed package."""
         package = installed.rpm_package(name, self.run)
         if not package or not package["installed"]:
@@ -231,7 +231,7 @@ class Rpms(object):
         return package
 
     def files(self, name):
-        # type: (str) -> List[Tuple[str, str]]
+        # type: (str) -> list[tuple[str, str]]
         """Return the package path and the disk path of each installed file that exists, except ghosts.
 
         Raises FleetError if a regular file is missing that is neither a configuration file nor dispensable.
@@ -260,7 +260,7 @@ class Rpms(object):
         return sorted(present)
 
     def _links_and_directories(self, name):
-        # type: (str) -> Dict[str, Recorded]
+        # type: (str) -> dict[str, Recorded]
         """Return a package's links and directories by path, except ghosts and links that are configuration files."""
         recorded = {}
         rows = self._table(name, "FILENAMES", "FILEMODES", "FILEFLAGS", "FILELINKTOS")
@@ -274,7 +274,7 @@ class Rpms(object):
         return recorded
 
     def build(self, name, files, directory):
-        # type: (str, List[Tuple[str, str]], str) -> str
+        # type: (str, list[tuple[str, str]], str) -> str
         """Rebuild an installed package with its scripts, and return its path in directory."""
         package = os.path.join(directory, "package.rpm")
         header = self._header(name)
@@ -286,9 +286,9 @@ class Rpms(object):
         return package
 
     def _header(self, name):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         """Return the tags that a rebuilt package inherits: its description, version, scripts and relations."""
-        header = {}  # type: Dict[str, Any]
+        header = {}  # type: dict[str, t.Any]
         for tag in COPIED + rpm_file.SCRIPTS:
             value = self._optional_tag(name, tag)
             if value:
@@ -312,7 +312,7 @@ class Rpms(object):
         return header
 
     def _recreate_as_recorded(self, name, directory):
-        # type: (str, str) -> Dict[str, str]
+        # type: (str, str) -> dict[str, str]
         """Create the links and the replaced directories as the vendor packed them, and return them by package path.
 
         The operator's own then stay recognizable after the rebuilt package is installed.
@@ -329,7 +329,7 @@ class Rpms(object):
         return recreated
 
     def _files_to_pack(self, name, sources, recreated):
-        # type: (str, Dict[str, str], Dict[str, str]) -> List[rpm_file.File]
+        # type: (str, dict[str, str], dict[str, str]) -> list[rpm_file.File]
         """Return rpm's file records with the disk paths to pack. sources and recreated have those by package path."""
         files = []
         for file in self._file_records(name):
@@ -349,7 +349,7 @@ class Rpms(object):
         return files
 
     def _file_records(self, name):
-        # type: (str) -> List[rpm_file.File]
+        # type: (str) -> list[rpm_file.File]
         """Return rpm's file records for an installed package, each without a source."""
         tags = ("FILENAMES", "FILEFLAGS", "FILEVERIFYFLAGS", "FILEUSERNAME", "FILEGROUPNAME", "FILELANGS")
         records = []
@@ -358,7 +358,7 @@ class Rpms(object):
         return records
 
     def _table(self, name, *tags):
-        # type: (str, *str) -> List[List[str]]
+        # type: (str, *str) -> list[list[str]]
         """Return parallel header arrays as rows, with "" for a missing value. A row needs its first value."""
         columns = "\t".join("%{" + tag + "}" for tag in tags)
         rows = []
@@ -379,7 +379,7 @@ class Rpms(object):
 
 
 def _digest_of(stream):
-    # type: (Any) -> str
+    # type: (t.Any) -> str
     digest = hashlib.sha256()
     chunk = stream.read(rpm_file.CHUNK)
     while chunk:
@@ -389,16 +389,16 @@ def _digest_of(stream):
 
 
 def _packages_below(directory, name):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> list[str]
     """Return a package's files in a directory, and in two levels of subdirectories."""
-    paths = []  # type: List[str]
+    paths = []  # type: list[str]
     for parents in (directory, directory + "/*", directory + "/*/*"):
         paths += glob.glob(os.path.join(parents, name + "-*.rpm"))
     return paths
 
 
 def versions(text, name):
-    # type: (str, str) -> List[Available]
+    # type: (str, str) -> list[Available]
     """Parse the versions and repositories that one of the LISTINGS prints."""
     listed = []
     for line in text.splitlines():

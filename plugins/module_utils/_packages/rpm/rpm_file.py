@@ -27,9 +27,9 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ... import _annotations as t  # noqa: F401
 from ... import _limits
 from ..._errors import FleetError
-from ..._typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 
 LEAD = b"\xed\xab\xee\xdb"
 LEAD_SIZE = 96
@@ -212,7 +212,7 @@ Headers = collections.namedtuple("Headers", ["signature", "package", "raw_packag
 
 
 def read_headers(stream):
-    # type: (Any) -> Headers
+    # type: (t.Any) -> Headers
     """Return both headers, and leave the stream at the archive. Raises ValueError for a malformed file."""
     if len(stream.read(LEAD_SIZE)) < LEAD_SIZE:
         raise ValueError("it ends within its first bytes")
@@ -223,7 +223,7 @@ def read_headers(stream):
 
 
 def _by_name(tags):
-    # type: (Dict[int, Any]) -> Dict[str, Any]
+    # type: (dict[int, t.Any]) -> dict[str, t.Any]
     """Return the known, non-empty tags by name. Raises ValueError if their types or directories are wrong."""
     named = {NAMES[number]: value for number, value in tags.items() if number in NAMES and value != []}
     for name, value in named.items():
@@ -236,7 +236,7 @@ def _by_name(tags):
 
 
 def _is_well_typed(name, value):
-    # type: (str, Any) -> bool
+    # type: (str, t.Any) -> bool
     """Return whether a value has the type that its tag should have."""
     kind = TAGS[name].kind
     if isinstance(value, str):
@@ -250,9 +250,9 @@ def _is_well_typed(name, value):
 
 
 def _read(stream, size):
-    # type: (Any, int) -> bytes
+    # type: (t.Any, int) -> bytes
     """Read up to size bytes. A plain read would allocate a damaged size at once."""
-    chunks = []  # type: List[bytes]
+    chunks = []  # type: list[bytes]
     while size > 0:
         chunk = stream.read(min(size, CHUNK))
         if not chunk:
@@ -263,7 +263,7 @@ def _read(stream, size):
 
 
 def _read_header(stream):
-    # type: (Any) -> Tuple[Dict[int, Any], bytes]
+    # type: (t.Any) -> tuple[dict[int, t.Any], bytes]
     """Return the next header's values by tag number, and its bytes."""
     start = stream.read(HEADER_START_SIZE)
     if len(start) < HEADER_START_SIZE or not start.startswith(HEADER):
@@ -288,7 +288,7 @@ def _read_header(stream):
 
 
 def _unpack_value(store, kind, offset, count):
-    # type: (bytes, int, int, int) -> Any
+    # type: (bytes, int, int, int) -> t.Any
     """Return a tag's value: a list of numbers or strings, one string, or bytes for any other type."""
     if offset + count > len(store):  # Python 2.7 allocates a format before it compares sizes
         raise IndexError(offset + count)
@@ -307,7 +307,7 @@ class Metadata(object):
     """
 
     def __init__(self, header):
-        # type: (Dict[str, Any]) -> None
+        # type: (dict[str, t.Any]) -> None
         self.header = header
         self.name = header["NAME"]
         self.arch = header["ARCH"]
@@ -317,13 +317,13 @@ class Metadata(object):
         size = header["LONGSIZE"] if "LONGSIZE" in header else header.get("SIZE", [0])
         self.installed_size = size[0]
 
-        self.relations = {}  # type: Dict[str, str]
+        self.relations = {}  # type: dict[str, str]
         for field, prefix in RELATIONS:
             text = _format_relations(header, prefix)
             if text:
                 self.relations[field] = text
 
-        self.paths = []  # type: List[str]
+        self.paths = []  # type: list[str]
         for directory_index, base_name in zip(header.get("DIRINDEXES", []), header.get("BASENAMES", [])):
             self.paths.append(header["DIRNAMES"][directory_index] + base_name)
         rows = list(zip(self.paths, header.get("FILEMODES", []), header.get("FILEFLAGS", [])))
@@ -332,7 +332,7 @@ class Metadata(object):
 
 
 def _format_relations(header, prefix):
-    # type: (Dict[str, Any], str) -> str
+    # type: (dict[str, t.Any], str) -> str
     """Format the relations of one field as in a spec file, without rpmlib() and config()."""
     rows = zip(header.get(prefix + "NAME", []), header.get(prefix + "FLAGS", []), header.get(prefix + "VERSION", []))
     relations = []
@@ -348,7 +348,7 @@ def _format_relations(header, prefix):
 
 
 def traits(signature, header):
-    # type: (Dict[int, Any], Dict[str, Any]) -> List[str]
+    # type: (dict[int, t.Any], dict[str, t.Any]) -> list[str]
     """Return the properties of a package that a node may refuse."""
     refusable = []
     if not any(number in signature for number in OPENPGP):
@@ -359,7 +359,7 @@ def traits(signature, header):
 
 
 def read_traits(path):
-    # type: (str) -> List[str]
+    # type: (str) -> list[str]
     """Return the traits of a package file that was read before."""
     with open(path, "rb") as stream:
         headers = read_headers(stream)
@@ -384,7 +384,7 @@ class _Content(object):
     """The next size bytes of a stream, as a stream. left is the number of unread bytes."""
 
     def __init__(self, stream, size):
-        # type: (Any, int) -> None
+        # type: (t.Any, int) -> None
         self._stream = stream
         self.left = size
 
@@ -400,7 +400,7 @@ class _Content(object):
 
 
 def entries(stream):
-    # type: (Any) -> Iterator[Entry]
+    # type: (t.Any) -> t.Iterator[Entry]
     """Yield the entries of an uncompressed cpio archive, and read it to its end. Raises ValueError if malformed."""
     while True:
         header = _read_cpio_header(stream)
@@ -418,7 +418,7 @@ def entries(stream):
 
 
 def _read_cpio_header(stream):
-    # type: (Any) -> CpioHeader
+    # type: (t.Any) -> CpioHeader
     raw = stream.read(CPIO_HEADER_SIZE)
     if raw.startswith(LARGE_CPIO):
         raise ValueError("it holds a file of 4 GiB or more")
@@ -442,7 +442,7 @@ Packed = collections.namedtuple("Packed", ["file", "status", "link", "size", "di
 
 
 def write(target, header, files):
-    # type: (str, Dict[str, Any], List[File]) -> None
+    # type: (str, dict[str, t.Any], list[File]) -> None
     """Write a package. header: its metadata, by the names in TAGS. Hard links become copies."""
     archive = target + ".archive"
     try:
@@ -457,15 +457,15 @@ def write(target, header, files):
 
 
 def pack_header(header):
-    # type: (Dict[str, Any]) -> bytes
+    # type: (dict[str, t.Any]) -> bytes
     """Return the bytes of a package header, given its tags by name."""
     return _pack(header, TAGS, PACKAGE_REGION)
 
 
 def relation_tags(relations):
-    # type: (Dict[str, str]) -> Dict[str, Any]
+    # type: (dict[str, str]) -> dict[str, t.Any]
     """Convert the relations of Metadata to header tags."""
-    tags = {}  # type: Dict[str, Any]
+    tags = {}  # type: dict[str, t.Any]
     for field, prefix in RELATIONS:
         for relation in relations.get(field, "").split(", "):
             if not relation:
@@ -478,7 +478,7 @@ def relation_tags(relations):
 
 
 def add_relation(tags, prefix, name, flags, version):
-    # type: (Dict[str, Any], str, str, int, str) -> None
+    # type: (dict[str, t.Any], str, str, int, str) -> None
     """Append a relation to the three tags of a prefix in RELATIONS."""
     tags.setdefault(prefix + "NAME", []).append(name)
     tags.setdefault(prefix + "FLAGS", []).append(flags)
@@ -486,7 +486,7 @@ def add_relation(tags, prefix, name, flags, version):
 
 
 def _with_mandatory_tags(header):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+    # type: (dict[str, t.Any]) -> dict[str, t.Any]
     """Return a header with defaults for the mandatory tags, and with the tags that describe our format."""
     tags = {
         "SUMMARY": header["NAME"],
@@ -509,7 +509,7 @@ def _with_mandatory_tags(header):
 
 
 def _write_archive(path, files):
-    # type: (str, List[File]) -> Tuple[List[Packed], int]
+    # type: (str, list[File]) -> tuple[list[Packed], int]
     """Write the archive, and return the packed files and the uncompressed size."""
     packed_files = []
     # The fastest level, because the node is serving.
@@ -541,7 +541,7 @@ class _CountingStream(object):
     """A stream that counts the bytes written."""
 
     def __init__(self, stream):
-        # type: (Any) -> None
+        # type: (t.Any) -> None
         self._stream = stream
         self.size = 0
 
@@ -579,7 +579,7 @@ def _cpio_header(name, inode, mode, mtime, size):
 
 
 def _file_tags(packed_files):
-    # type: (List[Packed]) -> Dict[str, Any]
+    # type: (list[Packed]) -> dict[str, t.Any]
     """Return the tags that describe the files. Most are parallel lists."""
     if not packed_files:
         return {"SIZE": [0]}
@@ -610,7 +610,7 @@ def _file_tags(packed_files):
 
 
 def _pack(values, tags, region):
-    # type: (Dict[str, Any], Dict[str, Tag], int) -> bytes
+    # type: (dict[str, t.Any], dict[str, Tag], int) -> bytes
     """Serialize a header. rpm requires entries sorted by tag and enclosed in a region."""
     index = []
     store = b""
@@ -633,7 +633,7 @@ def _pack(values, tags, region):
 
 
 def _pack_value(kind, value):
-    # type: (int, Any) -> Tuple[bytes, int]
+    # type: (int, t.Any) -> tuple[bytes, int]
     """Return a value's bytes, and its count for the index."""
     if kind in NUMBERS:
         return struct.pack(">{0}{1}".format(len(value), NUMBERS[kind]), *value), len(value)
@@ -651,7 +651,7 @@ def _assemble(target, name, header, archive, uncompressed_size):
         "SHA1": hashlib.sha1(header).hexdigest(),
         "SIZE": [len(header) + os.path.getsize(archive)],
         "PAYLOADSIZE": [uncompressed_size],
-    }  # type: Dict[str, Any]
+    }  # type: dict[str, t.Any]
     md5 = _md5_of(header, archive)
     if md5:  # old rpm versions verify it
         signature["MD5"] = md5
@@ -668,7 +668,7 @@ def _assemble(target, name, header, archive, uncompressed_size):
 
 
 def _md5_of(header, archive):
-    # type: (bytes, str) -> Optional[bytes]
+    # type: (bytes, str) -> t.Optional[bytes]
     """Return the MD5 of the header and the archive, or None in FIPS mode, where neither Python nor rpm supports it."""
     try:
         digest = hashlib.md5(header)
@@ -680,7 +680,7 @@ def _md5_of(header, archive):
 
 
 def _chunks(path):
-    # type: (str) -> Iterator[bytes]
+    # type: (str) -> t.Iterator[bytes]
     with open(path, "rb") as stream:
         data = stream.read(CHUNK)
         while data:

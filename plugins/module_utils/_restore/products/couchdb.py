@@ -15,6 +15,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._couchdb.api.api import api_version
 from ..._couchdb.backup import header
 from ..._couchdb.backup.losses import SHARD, SHARD_MAP
@@ -22,7 +23,6 @@ from ..._couchdb.config import config, ini, shared_settings
 from ..._errors import FleetError
 from ..._host import files as host_files
 from ..._host.paths import os_path, path_text
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 from ..._version_rules.couchdb import SCHEDULER
 from .. import logins
 from ..record import Record  # noqa: F401
@@ -58,7 +58,7 @@ class CouchDB(Product):
     login_kind = "admin"
 
     def identity(self):
-        # type: () -> Optional[Identity]
+        # type: () -> t.Optional[Identity]
         directory = self.data["database"]
         shards = {}
         try:
@@ -74,7 +74,7 @@ class CouchDB(Product):
         return {"server": server, "shards": shards, "expiry": {}}
 
     def answers(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         reply = self.node.run_command(["debconf-communicate"], data="GET {0}\n".format(DEBCONF_QUESTION))
         code, _space, mode = reply.out.strip().partition(" ")
         if code != "0":
@@ -83,7 +83,7 @@ class CouchDB(Product):
 
     @contextlib.contextmanager
     def installing(self, answers):
-        # type: (Dict[str, str]) -> Iterator[None]
+        # type: (dict[str, str]) -> t.Iterator[None]
         """In any mode but none, the Debian package's scripts insist on answers, and create databases."""
         self._answer({DEBCONF_QUESTION: "none"})
         try:
@@ -92,12 +92,12 @@ class CouchDB(Product):
             self._answer(answers)
 
     def _answer(self, answers):
-        # type: (Dict[str, str]) -> None
+        # type: (dict[str, str]) -> None
         for question, value in answers.items():
             self.node.run_command(["debconf-set-selections"], data="couchdb {0} select {1}\n".format(question, value))
 
     def configure_service(self, note):
-        # type: (Callable[[str], None]) -> None
+        # type: (t.Callable[[str], None]) -> None
         """Remove the links to nothing that CouchDB takes for ini files, such as an editor's lock in the backup."""
         if self.is_in_container:  # where a link may lead somewhere
             return
@@ -108,7 +108,7 @@ class CouchDB(Product):
         self.restart_companions(note)
 
     def restart_companions(self, note):
-        # type: (Callable[[str], None]) -> None
+        # type: (t.Callable[[str], None]) -> None
         """Restart the search services that run here. Their open indexes may have moved aside with the data."""
         if self.is_in_container or not self.manifest["server"].get("has_search"):
             return
@@ -121,7 +121,7 @@ class CouchDB(Product):
                 note("{0} was restarted".format(unit))
 
     def end_changes(self, record):
-        # type: (Dict[str, Any]) -> List[Dict[str, Any]]
+        # type: (dict[str, t.Any]) -> list[dict[str, t.Any]]
         record["open"].pop("cloudant_db", None)
         return []
 
@@ -133,7 +133,7 @@ class CouchDB(Product):
         if files.is_container and user and files.variables.get("COUCHDB_PASSWORD"):
             passwords.setdefault(user, files.variables["COUCHDB_PASSWORD"])  # as the image's entry point does
 
-        found = {}  # type: Dict[str, Login]
+        found = {}  # type: dict[str, Login]
         for admin, password in passwords.items():
             logins.add(
                 found, logins.label(self.login_kind, admin), logins.stored_password(password), [logins.ADMINISTRATOR]
@@ -156,7 +156,7 @@ class CouchDB(Product):
         }
 
     def hold(self, files, place):
-        # type: (ServerFiles, Optional[VariablePlace]) -> Hold
+        # type: (ServerFiles, t.Optional[VariablePlace]) -> Hold
         return _Hold(files)
 
 
@@ -184,7 +184,7 @@ class _Hold(Hold):
             self._wanted[NOUVEAU] = "false"
 
     def named(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         if NOUVEAU in self._wanted:
             return ["the search service Nouveau"]
         return []
@@ -194,7 +194,7 @@ class _Hold(Hold):
         return MARK in self._settings
 
     def gaps(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return [ini.label(name) for name, value in sorted(self._wanted.items()) if self._settings.get(name) != value]
 
     def _has_nothing_to_hold(self):

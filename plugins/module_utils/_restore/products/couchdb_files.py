@@ -16,7 +16,6 @@ from ..._couchdb.node import erlang_cookie
 from ..._errors import FleetError
 from ..._host.paths import list_dir, os_path
 from ..._host.procfs import flag_value
-from ..._typing import Dict, List, Tuple  # noqa: F401
 from ..records import Outlook  # noqa: F401
 from ..server_files import BackupFiles, ServerFiles  # noqa: F401
 
@@ -27,14 +26,14 @@ def _etc(files):
 
 
 def _arguments(files):
-    # type: (ServerFiles) -> List[str]
+    # type: (ServerFiles) -> list[str]
     """Return the arguments of the Erlang machine, as bin/couchdb passes them."""
     vm_args = files.layout.host_path(files.variables.get("COUCHDB_ARGS_FILE") or os.path.join(_etc(files), "vm.args"))
     return files.arguments + ["--"] + erlang.next_arguments(files.text(vm_args), files.variables)
 
 
 def ini_files(files):
-    # type: (ServerFiles) -> List[str]
+    # type: (ServerFiles) -> list[str]
     """Return the ini files that the server reads, in the order of their precedence."""
     paths = []
     for source in erlang.ini_sources(_arguments(files)) or files.variables.get("COUCHDB_INI_FILES", "").split():
@@ -48,7 +47,7 @@ def ini_files(files):
 
 
 def _usual_ini_files(files):
-    # type: (ServerFiles) -> List[str]
+    # type: (ServerFiles) -> list[str]
     """Leave out those that only a container has, because they do not outlast it."""
     etc = _etc(files)
     names = []
@@ -66,12 +65,12 @@ def _usual_ini_files(files):
 
 
 def settings(files):
-    # type: (ServerFiles) -> Dict[Tuple[str, str], str]
+    # type: (ServerFiles) -> dict[tuple[str, str], str]
     return ini.effective([files.text(path) for path in ini_files(files)], api_version(files.manifest))
 
 
 def editable(files):
-    # type: (ServerFiles) -> List[str]
+    # type: (ServerFiles) -> list[str]
     """Return the ini files that a rebuild may edit. Raises FleetError if there is none."""
     existing = [path for path in ini_files(files) if os.path.isfile(files.located(path))]
     paths = [path for path in existing if os.path.basename(path) != "default.ini" and files.layout.is_mounted(path)]
@@ -85,7 +84,7 @@ def editable(files):
 
 
 def try_cookie(files, peers):
-    # type: (BackupFiles, List[str]) -> Outlook
+    # type: (BackupFiles, list[str]) -> Outlook
     """Return whether each peer accepts the backup's Erlang cookie. None: that could not be tried."""
     cookie = _cookie(files)
     if not cookie:

@@ -12,6 +12,7 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
 from ..._host import change_record, procfs
 from ..._host.paths import os_path
@@ -25,7 +26,6 @@ from ..._influxdb.v2 import settings as settings_of_2x
 from ..._influxdb.v2.queues import with_queues
 from ..._runtime.container import DEFAULT_CONFIG
 from ..._swap.hooks import Hooks  # noqa: F401
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401
 from ..._version_rules.influxdb import SUBSCRIBER_SWITCH, V2_PREFIX
 from .. import logins
 from ..records import Forecast, Login, Policy, ServerState  # noqa: F401
@@ -53,11 +53,11 @@ class InfluxDB1(InfluxDB):
         return os.path.join(self.data["meta"], "meta.db")
 
     def read_metastore(self, path):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         return meta_file.load(path)
 
     def protected_content(self, path):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         metastore = meta_file.load(path)
         take_durations(metastore)
         return [metastore["databases"], metastore["users"], meta_file.password_digests(path)]
@@ -69,7 +69,7 @@ class InfluxDB1(InfluxDB):
         return self.node.packages.installed("influxdb2").version.startswith(V2_PREFIX)
 
     def _parts_of_2x(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return them according to the record of the conversion, the packaged configuration file, or the default."""
         if self.is_in_container:  # which is never converted
             return {}
@@ -91,7 +91,7 @@ class InfluxDB1(InfluxDB):
         }
 
     def superseded_data(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         paths = with_queues(self._parts_of_2x()).values()
         return sorted(os.path.realpath(path) for path in paths if os.path.isabs(path) and os.path.exists(path))
 
@@ -100,7 +100,7 @@ class InfluxDB1(InfluxDB):
         return hooks_of_2x(self._parts_of_2x())
 
     def added_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         paths = [CompactionGuard(self.node.service.name).functions]
         if self._has_2x():
             paths += [V2_CONFIG, V2_ENVIRONMENT]
@@ -123,7 +123,7 @@ class InfluxDB1(InfluxDB):
     # Its own
 
     def configure_service(self, note):
-        # type: (Callable[[str], None]) -> None
+        # type: (t.Callable[[str], None]) -> None
         if self.is_in_container:  # which has no start script
             return
         guard = CompactionGuard(self.node.service.name)
@@ -148,8 +148,8 @@ class InfluxDB1(InfluxDB):
     def _read_state(self, files, metadata):
         # type: (ServerFiles, str) -> ServerState
         configured = settings.Configured(files.located(_config(files)), files.variables)
-        policies = []  # type: List[Policy]
-        found = {}  # type: Dict[str, Login]
+        policies = []  # type: list[Policy]
+        found = {}  # type: dict[str, Login]
         if os.path.isfile(metadata):
             metastore = meta_file.load(metadata)
             policies = list(_policies(files, metastore))
@@ -173,12 +173,12 @@ class InfluxDB1(InfluxDB):
         }
 
     def lengthen(self, forecast, send, headers):
-        # type: (Forecast, Callable[..., Any], Dict[str, str]) -> None
+        # type: (Forecast, t.Callable[..., t.Any], dict[str, str]) -> None
         policy = forecast["policy"]
         _execute(send, statement(policy, forecast["duration"]), headers, "duration of " + policy["name"])
 
     def hold(self, files, place):
-        # type: (ServerFiles, Optional[VariablePlace]) -> Hold
+        # type: (ServerFiles, t.Optional[VariablePlace]) -> Hold
         return _Hold(files, place, self.metadata_file())
 
 
@@ -199,7 +199,7 @@ def _config(files):
 
 
 def _policies(files, metastore):
-    # type: (ServerFiles, Dict[str, Any]) -> Iterator[Policy]
+    # type: (ServerFiles, dict[str, t.Any]) -> t.Iterator[Policy]
     for database in metastore["databases"]:
         if database["name"] != INTERNAL:
             for stored in database["retention_policies"]:
@@ -207,7 +207,7 @@ def _policies(files, metastore):
 
 
 def _rights(user):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (dict[str, t.Any]) -> list[str]
     if user["admin"]:
         return [logins.ADMINISTRATOR]
     rights = []
@@ -220,7 +220,7 @@ class _Hold(hold.InfluxDBHold):
     reporting_variable = settings.variable("", hold.NO_REPORTING)
 
     def __init__(self, files, place, metadata):
-        # type: (ServerFiles, Optional[VariablePlace], str) -> None
+        # type: (ServerFiles, t.Optional[VariablePlace], str) -> None
         super(_Hold, self).__init__(files, place)
         self._metadata = metadata
         self.switches[settings.variable("subscriber", "enabled")] = "false"
@@ -237,7 +237,7 @@ class _Hold(hold.InfluxDBHold):
         return SUBSCRIBER_SWITCH.applies_to(version_tuple(self.files.manifest["version"]))
 
     def disarm(self, due, workspace):
-        # type: (List[Sender], str) -> None
+        # type: (list[Sender], str) -> None
         path = self._metadata
         server = temporary_server.Server(self.files, path, workspace)
         with server:
@@ -251,7 +251,7 @@ class _Hold(hold.InfluxDBHold):
 
 
 def _redirect(subscription, send):
-    # type: (Sender, Callable[..., Any]) -> None
+    # type: (Sender, t.Callable[..., t.Any]) -> None
     """Create a subscription again with a destination that leads nowhere. InfluxQL cannot alter one."""
     stored = subscription.stored
     subject = u"SUBSCRIPTION {0} ON {1}.{2}".format(*[quote(stored[key]) for key in ("name", "database", "policy")])
@@ -261,7 +261,7 @@ def _redirect(subscription, send):
 
 
 def _execute(send, query, headers, subject):
-    # type: (Callable[..., Any], str, Dict[str, str], str) -> None
+    # type: (t.Callable[..., t.Any], str, dict[str, str], str) -> None
     response = send("POST", "/query", body=encode_form({"q": query}), headers=dict(headers, **FORM))
     require_accepted(response, subject)
     list(parse_series([to_bytes(response.text)], "The change of the " + subject))  # raises the statement's error

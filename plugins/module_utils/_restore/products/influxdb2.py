@@ -14,6 +14,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ... import _annotations as t  # noqa: F401
 from ..._couchdb.backup.trial_server import can_isolate
 from ..._errors import FleetError, name_list
 from ..._host.paths import list_dir
@@ -21,7 +22,6 @@ from ..._influxdb.api.metadata import version_tuple
 from ..._influxdb.v2 import settings, store
 from ..._node_state import APPLIED
 from ..._swap.hooks import Hooks  # noqa: F401
-from ..._typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401
 from ..._version_rules.influxdb import RECOVERY_COMMAND
 from .. import logins
 from ..logins import OwnLogin  # noqa: F401
@@ -47,11 +47,11 @@ class InfluxDB2(InfluxDB):
         return self.data["bolt"]
 
     def read_metastore(self, path):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         return store.Store(path, only=[store.METASTORE]).metastore()
 
     def protected_content(self, path):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         return _secrets(path)
 
     def stop_hooks(self):
@@ -59,14 +59,14 @@ class InfluxDB2(InfluxDB):
         return hooks_of_2x(self.data)
 
     def require_own_data(self, send):
-        # type: (Callable[..., Any]) -> None
+        # type: (t.Callable[..., t.Any]) -> None
         setup = send("GET", "/api/v2/setup")
         if setup.status == 200 and json.loads(setup.text).get("allowed") and list_dir(self.data["data"]):
             problem = "The server is empty, and lets anyone set it up"
             raise FleetError(problem, remedy="correct its bolt-path and engine-path", reason="settings")
 
     def end_changes(self, record):
-        # type: (Dict[str, Any]) -> List[Dict[str, Any]]
+        # type: (dict[str, t.Any]) -> list[dict[str, t.Any]]
         """After a conversion, the data of 1.x is still there, for cleanup to remove and for status to watch."""
         conversions = [change for change in record["changes"] if "moved" in change and change["phase"] == APPLIED]
         return [dict(change, adopted=self.manifest["version"]) for change in conversions]
@@ -90,7 +90,7 @@ class InfluxDB2(InfluxDB):
         return state
 
     def own_login(self, credentials):
-        # type: (Dict[str, Any]) -> OwnLogin
+        # type: (dict[str, t.Any]) -> OwnLogin
         token = credentials.get("token")
         if not token:
             return logins.OwnLogin("", "", {})
@@ -101,13 +101,13 @@ class InfluxDB2(InfluxDB):
         return RECOVERY_COMMAND.applies_to(version_tuple(self.manifest["version"]))
 
     def lengthen(self, forecast, send, headers):
-        # type: (Forecast, Callable[..., Any], Dict[str, str]) -> None
+        # type: (Forecast, t.Callable[..., t.Any], dict[str, str]) -> None
         path = "/api/v2/buckets/" + forecast["policy"]["database"]
         body = to_bytes(json.dumps({"retentionRules": [{"type": "expire", "everySeconds": forecast["duration"]}]}))
         require_accepted(send("PATCH", path, body=body, headers=headers), "duration of " + forecast["policy"]["name"])
 
     def hold(self, files, place):
-        # type: (ServerFiles, Optional[VariablePlace]) -> Hold
+        # type: (ServerFiles, t.Optional[VariablePlace]) -> Hold
         return _Hold(files, place)
 
 
@@ -126,10 +126,10 @@ def _setting(files, key):
 
 
 def _logins(stored):
-    # type: (store.Store) -> Dict[str, Login]
+    # type: (store.Store) -> dict[str, Login]
     """Return the passwords, tokens and v1 authorizations that the server accepts."""
     users = temporary_server.active_users(stored)
-    found = {}  # type: Dict[str, Login]
+    found = {}  # type: dict[str, Login]
     for key, user in users.items():
         password_hash = stored.root.get(store.PASSWORDS, {}).get(to_bytes(key))
         if password_hash:
@@ -152,7 +152,7 @@ def _logins(stored):
 
 
 def _secrets(path):
-    # type: (str) -> List[Any]
+    # type: (str) -> list[t.Any]
     """Return digests of the tokens, passwords and secrets in a bolt file."""
     stored = store.Store(path)
     tokens = {key: store.digest(record) for key, record in stored.each(store.TOKENS)}
@@ -163,7 +163,7 @@ class _Hold(hold.InfluxDBHold):
     reporting_variable = settings.variable(hold.NO_REPORTING)
 
     def __init__(self, files, place):
-        # type: (ServerFiles, Optional[VariablePlace]) -> None
+        # type: (ServerFiles, t.Optional[VariablePlace]) -> None
         super(_Hold, self).__init__(files, place)
         self.switches[settings.variable(NO_TASKS)] = "true"
         self.config = _config(files)
@@ -199,7 +199,7 @@ class _Hold(hold.InfluxDBHold):
                 raise FleetError(problem.format(sender.name), remedy="choose another backup or another host")
 
     def disarm(self, due, workspace):
-        # type: (List[Sender], str) -> None
+        # type: (list[Sender], str) -> None
         data = self.files.data
         has_replications = any(sender.kind == senders.REPLICATION for sender in due)
         server = temporary_server.Server2(self.files, data["bolt"], workspace)
@@ -217,7 +217,7 @@ class _Hold(hold.InfluxDBHold):
 
 
 def _change_of(sender):
-    # type: (Sender) -> Tuple[str, Dict[str, Any]]
+    # type: (Sender) -> tuple[str, dict[str, t.Any]]
     """Return the path and the body of the request that disarms a sender."""
     stored = sender.stored
     if sender.kind == senders.REPLICATION:

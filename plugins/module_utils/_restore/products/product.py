@@ -14,13 +14,13 @@ __metaclass__ = type
 
 import contextlib
 
+from ... import _annotations as t  # noqa: F401
 from ..._backup.records import Manifest  # noqa: F401
 from ..._errors import FleetError
 from ..._host.paths import os_path
 from ..._http.client import basic_auth
 from ..._swap.hooks import Hooks
 from ..._swap.request import Node  # noqa: F401
-from ..._typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401
 from ..logins import OwnLogin, label
 from ..record import Record  # noqa: F401
 from ..records import Forecast, Identity, ServerState  # noqa: F401
@@ -31,9 +31,9 @@ from ..variables import VariablePlace  # noqa: F401
 class Product(object):
     """data: the path of each part of the backup's data."""
 
-    packages = ()  # type: Tuple[str, ...]
+    packages = ()  # type: tuple[str, ...]
     """Its packages, which conflict with each other."""
-    records = ()  # type: Tuple[str, ...]
+    records = ()  # type: tuple[str, ...]
     """The files in the state directory that only its upgrades write."""
     has_retention = False
     login_kind = "user"
@@ -44,7 +44,7 @@ class Product(object):
         self.manifest = manifest
         self.node = node
         self.state_dir = state_dir
-        self.data = {part: os_path(path) for part, path in manifest["data"].items()}  # type: Dict[str, str]
+        self.data = {part: os_path(path) for part, path in manifest["data"].items()}  # type: dict[str, str]
         self.is_in_container = bool(manifest["server"].get("container"))
 
     # Its data
@@ -59,19 +59,19 @@ class Product(object):
         """Raise FleetError if the server cannot have an empty directory there, which the backup lacks."""
 
     def superseded_data(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the data that a later version keeps in other places."""
         return []
 
     def identity(self):
-        # type: () -> Optional[Identity]
+        # type: () -> t.Optional[Identity]
         """Return that of the data in place, or None if it cannot be read."""
         return None  # noqa: RET501
 
     # Its package and service
 
     def added_files(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Return the files that an upgrade may have added."""
         return []
 
@@ -81,30 +81,30 @@ class Product(object):
         return Hooks()
 
     def answers(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         """Return the current debconf answers that installing() overrides."""
         return {}
 
     @contextlib.contextmanager
     def installing(self, answers):
-        # type: (Dict[str, str]) -> Iterator[None]
+        # type: (dict[str, str]) -> t.Iterator[None]
         """Surround an installation. answers: an earlier result of answers()."""
         yield
 
     def configure_service(self, note):
-        # type: (Callable[[str], None]) -> None
+        # type: (t.Callable[[str], None]) -> None
         """Adapt the service to the restored version and data."""
 
     def restart_companions(self, note):
-        # type: (Callable[[str], None]) -> None
+        # type: (t.Callable[[str], None]) -> None
         """Restart the other services that have files of the replaced data open."""
 
     def require_own_data(self, send):
-        # type: (Callable[..., Any]) -> None
+        # type: (t.Callable[..., t.Any]) -> None
         """Raise FleetError if the started server shows that it runs on other files than the restored ones."""
 
     def end_changes(self, record):
-        # type: (Dict[str, Any]) -> List[Dict[str, Any]]
+        # type: (dict[str, t.Any]) -> list[dict[str, t.Any]]
         """Close what is open in the record of _host/change_record.py, and return the changes that outlast a restore."""
         return []
 
@@ -121,7 +121,7 @@ class Product(object):
         return self.read_state(files)
 
     def own_login(self, credentials):
-        # type: (Dict[str, Any]) -> OwnLogin
+        # type: (dict[str, t.Any]) -> OwnLogin
         """credentials: the option of node_restore."""
         if not credentials.get("username"):
             return OwnLogin(key="", password="", headers={})
@@ -134,17 +134,17 @@ class Product(object):
         return True
 
     def lengthen(self, forecast, send, headers):
-        # type: (Forecast, Callable[..., Any], Dict[str, str]) -> None
+        # type: (Forecast, t.Callable[..., t.Any], dict[str, str]) -> None
         """With has_retention, give a running server's policy its new duration."""
         raise NotImplementedError
 
     def lengthen_offline(self, files, forecasts, workspace):
-        # type: (ServerFiles, List[Forecast], str) -> None
+        # type: (ServerFiles, list[Forecast], str) -> None
         """Likewise for a stopped server. Raises FleetError, and then changes nothing."""
         raise NotImplementedError
 
     def hold(self, files, place):
-        # type: (ServerFiles, Optional[VariablePlace]) -> Hold
+        # type: (ServerFiles, t.Optional[VariablePlace]) -> Hold
         raise FleetError("A drill cannot hold {product}".format(**self.manifest))
 
 
@@ -157,12 +157,12 @@ class Hold(object):
         raise NotImplementedError
 
     def named(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Describe what would reach others, as far as the files show it."""
         return []
 
     def gaps(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         """Name all that is not held."""
         raise NotImplementedError
 

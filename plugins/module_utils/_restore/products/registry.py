@@ -8,10 +8,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._typing import Dict, Type  # noqa: F401
 from .couchdb import CouchDB
 from .influxdb1 import InfluxDB1
 from .influxdb2 import InfluxDB2
 from .product import Product  # noqa: F401
 
-PRODUCTS = {"influxdb": InfluxDB1, "influxdb2": InfluxDB2, "couchdb": CouchDB}  # type: Dict[str, Type[Product]]
+PRODUCTS = {"influxdb": InfluxDB1, "influxdb2": InfluxDB2, "couchdb": CouchDB}  # type: dict[str, type[Product]]

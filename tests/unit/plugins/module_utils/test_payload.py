@@ -12,7 +12,7 @@ import subprocess
 import sys
 import zipfile
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _errors, _payload, _typing
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _annotations, _errors, _payload
 
 PROGRAM = """
 import sys, warnings
@@ -38,7 +38,7 @@ def test_each_file_is_compiled_once_and_keeps_its_name(tmpdir):
     with zipfile.ZipFile(path, "w") as archive:
         archive.write(_errors.__file__.rstrip("c"), "utils/_errors.py")
         archive.write(_payload.__file__.rstrip("c"), "utils/_payload.py")
-        archive.write(_typing.__file__.rstrip("c"), "utils/_typing.py")
+        archive.write(_annotations.__file__.rstrip("c"), "utils/_annotations.py")
         for name in ("utils/__init__.py", "utils_of_others/__init__.py", "utils_of_others/other.py"):
             archive.writestr(name, "")
         for name in counted:

@@ -20,8 +20,8 @@ __metaclass__ = type
 
 import re
 
+from .... import _annotations as t  # noqa: F401
 from ...._errors import FleetError, name_list
-from ...._typing import Dict, List, Optional  # noqa: F401
 from ...record import Record  # noqa: F401
 from ...server_files import (
     ServerFiles,  # noqa: F401
@@ -53,11 +53,11 @@ class InfluxDBHold(Hold):
     """With can_switch: whether variables have an effect. They do not override the command line."""
 
     def __init__(self, files, place):
-        # type: (ServerFiles, Optional[VariablePlace]) -> None
+        # type: (ServerFiles, t.Optional[VariablePlace]) -> None
         self.files = files
         self._place = place
-        self.senders = []  # type: List[Sender]
-        self.switches = {}  # type: Dict[str, str]
+        self.senders = []  # type: list[Sender]
+        self.switches = {}  # type: dict[str, str]
         """The variables of the hold, apart from its mark and that for usage reporting."""
 
     def obeys_switch(self, sender):
@@ -65,7 +65,7 @@ class InfluxDBHold(Hold):
         raise NotImplementedError
 
     def disarm(self, due, workspace):
-        # type: (List[Sender], str) -> None
+        # type: (list[Sender], str) -> None
         raise NotImplementedError
 
     def is_marked(self):
@@ -75,30 +75,30 @@ class InfluxDBHold(Hold):
         return any(sender.is_disarmed for sender in self.senders)
 
     def named(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         return [sender.describe() for sender in self._working(self.is_switched_off) if sender.reaches_others]
 
     def gaps(self):
-        # type: () -> List[str]
+        # type: () -> list[str]
         names = [sender.name for sender in self._working(self.is_switched_off)]
         if self.is_reporting:
             names.append("usage reporting")
         return names
 
     def _working(self, is_switched_off):
-        # type: (bool) -> List[Sender]
+        # type: (bool) -> list[Sender]
         armed = [sender for sender in self.senders if not sender.is_disarmed]
         if not is_switched_off:
             return armed
         return [sender for sender in armed if not self.obeys_switch(sender)]
 
     def to_disarm(self):
-        # type: () -> List[Sender]
+        # type: () -> list[Sender]
         will_be_switched_off = bool(self._place) and self.can_switch
         return self._working(self.is_switched_off or will_be_switched_off)
 
     def _variables(self):
-        # type: () -> Dict[str, str]
+        # type: () -> dict[str, str]
         return dict(self.switches, **{MARK_VARIABLE: "true", self.reporting_variable: "true"})
 
     def require_possible(self):
@@ -138,7 +138,7 @@ class InfluxDBHold(Hold):
 
 
 def require_disarmed(due, found, has_same_logins):
-    # type: (List[Sender], List[Sender], bool) -> None
+    # type: (list[Sender], list[Sender], bool) -> None
     """Check the copy of a temporary server. found: its senders."""
     disarmed = {sender.name for sender in found if sender.is_disarmed}
     missing = {sender.name for sender in due} - disarmed

@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import os
 
+from .... import _annotations as t  # noqa: F401
 from ...._errors import FleetError
 from ...._host.paths import os_path
 from ...._influxdb.api.metadata import INTERNAL
@@ -21,7 +22,6 @@ from ...._influxdb.swap.swap_hooks import Version2Hooks
 from ...._influxdb.verify.rounds import despite_errors
 from ...._runtime.layout import is_below
 from ...._swap.hooks import Hooks
-from ...._typing import Any, Dict, List, Optional, Tuple  # noqa: F401
 from ...records import Forecast, Identity, Policy, Shard  # noqa: F401
 from ...server_files import ServerFiles  # noqa: F401
 from ..product import Product
@@ -45,11 +45,11 @@ class InfluxDB(Product):
         raise NotImplementedError
 
     def read_metastore(self, path):
-        # type: (str) -> Dict[str, Any]
+        # type: (str) -> dict[str, t.Any]
         raise NotImplementedError
 
     def protected_content(self, path):
-        # type: (str) -> Any
+        # type: (str) -> t.Any
         """Return what a temporary server must not change in a metadata file, when it changes a duration."""
         raise NotImplementedError
 
@@ -63,7 +63,7 @@ class InfluxDB(Product):
         refuse_empty_shard(directory, self.data["data"])
 
     def identity(self):
-        # type: () -> Optional[Identity]
+        # type: () -> t.Optional[Identity]
         if not os.path.exists(self.metadata_file()):
             return {"server": "", "shards": {}, "expiry": {}}
         try:
@@ -78,7 +78,7 @@ class InfluxDB(Product):
         return {"server": str(metastore["cluster_id"]), "shards": shards, "expiry": _expiry(metastore)}
 
     def lengthen_offline(self, files, forecasts, workspace):
-        # type: (ServerFiles, List[Forecast], str) -> None
+        # type: (ServerFiles, list[Forecast], str) -> None
         """A check can come seconds after the start, and the inventory's credentials may not be the backup's.
 
         So a temporary server makes the change. Its copy replaces the metadata only if nothing else has changed.
@@ -102,7 +102,7 @@ class InfluxDB(Product):
 
 
 def take_durations(metastore):
-    # type: (Dict[str, Any]) -> Dict[Tuple[str, str], int]
+    # type: (dict[str, t.Any]) -> dict[tuple[str, str], int]
     """Take the durations out of a parsed metastore, and return them by database and policy."""
     durations = {}
     for database in metastore["databases"]:
@@ -112,7 +112,7 @@ def take_durations(metastore):
 
 
 def _expiry(metastore):
-    # type: (Dict[str, Any]) -> Dict[str, int]
+    # type: (dict[str, t.Any]) -> dict[str, int]
     expiry = {}
     for database in metastore["databases"]:
         for policy in database["retention_policies"]:
@@ -125,9 +125,9 @@ def _expiry(metastore):
 
 
 def policy_of(files, name, database, stored):
-    # type: (ServerFiles, str, str, Dict[str, Any]) -> Policy
+    # type: (ServerFiles, str, str, dict[str, t.Any]) -> Policy
     """stored: the policy in the metastore."""
-    shards = []  # type: List[Shard]
+    shards = []  # type: list[Shard]
     for group in stored["shard_groups"]:
         if group["deleted_ns"] is not None:
             continue
@@ -140,7 +140,7 @@ def policy_of(files, name, database, stored):
 
 
 def check_interval(setting):
-    # type: (str) -> Optional[float]
+    # type: (str) -> t.Optional[float]
     """Return the seconds between retention checks, or None if there never is one."""
     length = nanoseconds(setting)
     if not length:
@@ -150,13 +150,13 @@ def check_interval(setting):
 
 
 def require_accepted(response, subject):
-    # type: (Any, str) -> None
+    # type: (t.Any, str) -> None
     if response.status != 200:  # the response can quote a URL
         raise FleetError("The server refused to change the {0}, with status {1}".format(subject, response.status))
 
 
 def hooks_of_2x(parts):
-    # type: (Dict[str, str]) -> Hooks
+    # type: (dict[str, str]) -> Hooks
     """Return the hooks for stopping InfluxDB 2, given the parts of its data or {}."""
     if not parts or not os.path.isfile(parts["bolt"]):
         return Hooks()

@@ -17,12 +17,12 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
+from .... import _annotations as t  # noqa: F401
 from ...._influxdb.formats import meta_file
 from ...._influxdb.schedule.script import QUIET
 from ...._influxdb.schedule.tasks import Task
 from ...._influxdb.v2 import store
 from ...._influxdb.v2.running_tasks import unfinished_runs
-from ...._typing import Any, Dict, List  # noqa: F401
 from ...variables import MARK
 from .temporary_server import NOWHERE
 
@@ -52,7 +52,7 @@ class Sender(object):
     """A subscription, replication, scraper or task. stored: what the metadata has of it."""
 
     def __init__(self, kind, name, urls, stored):
-        # type: (str, str, List[str], Dict[str, Any]) -> None
+        # type: (str, str, list[str], dict[str, t.Any]) -> None
         self.kind = kind
         self.name = name
         self.origins = sorted({origin(url) for url in urls} - {""})
@@ -60,7 +60,7 @@ class Sender(object):
         self.is_disarmed = False
         """Whether a drill has changed it, so that it sends nothing whatever the settings are."""
         self.reaches_others = True
-        self.unfinished_imports = None  # type: Any
+        self.unfinished_imports = None  # type: t.Any
         """The packages of a task with an unfinished run, which the next start resumes even with no-tasks."""
 
     def describe(self):
@@ -80,7 +80,7 @@ def origin(url):
 
 
 def subscriptions(path):
-    # type: (str) -> List[Sender]
+    # type: (str) -> list[Sender]
     found = []
     for database in meta_file.load(path)["databases"]:
         for policy in database["retention_policies"]:
@@ -96,7 +96,7 @@ def subscriptions(path):
 
 
 def replications(path):
-    # type: (str) -> List[Sender]
+    # type: (str) -> list[Sender]
     """Return the replications in an SQLite file. Each has its remote as stored."""
     tables = store.tables(path)
     remotes = {row["id"]: row for row in tables.get("remotes", ())}
@@ -111,7 +111,7 @@ def replications(path):
 
 
 def in_bolt(path):
-    # type: (str) -> List[Sender]
+    # type: (str) -> list[Sender]
     """Return the scrapers, and the tasks that are active or that a drill has deactivated."""
     stored = store.Store(path, only=[store.SCRAPERS, store.TASKS])
     found = [_scraper(key, record) for key, record in stored.each(store.SCRAPERS)]
@@ -127,7 +127,7 @@ def in_bolt(path):
 
 
 def _scraper(key, record):
-    # type: (str, Dict[str, Any]) -> Sender
+    # type: (str, dict[str, t.Any]) -> Sender
     url = record.get("url", "")
     sender = Sender(SCRAPER, store.name_of(SCRAPER, key, record), [url], dict(record, id=key))
     sender.is_disarmed = url.startswith(HELD_SCHEME)
@@ -136,7 +136,7 @@ def _scraper(key, record):
 
 
 def _task(key, record, is_unfinished):
-    # type: (str, Dict[str, Any], bool) -> Sender
+    # type: (str, dict[str, t.Any], bool) -> Sender
     code = _COMMENT_OR_STRING.sub(lambda match: match.group(1) or "", record.get("flux", ""))
     imports = set(_IMPORT.findall(code)) - QUIET
     sender = Sender(TASK, Task(key, record).name, _QUOTED_URL.findall(code), dict(record, id=key))

@@ -20,6 +20,7 @@ import functools
 import os
 import pwd
 
+from .... import _annotations as t  # noqa: F401
 from ...._container.placeholder import HeldContainer
 from ...._couchdb.backup.trial_server import IsolatedLauncher, can_isolate
 from ...._errors import FleetError
@@ -36,7 +37,6 @@ from ...._runtime.container import network_of
 from ...._runtime.host import Launcher, Limits
 from ...._runtime.launcher import ImageLauncher
 from ...._stdlib import HTTPConnection
-from ...._typing import Any, Callable, Dict, Iterator  # noqa: F401
 from ...server_files import (
     ServerFiles,  # noqa: F401
     container_description,
@@ -51,7 +51,7 @@ WITHOUT_REQUESTS = {"HTTP_PROXY": NOWHERE, "HTTPS_PROXY": NOWHERE}
 
 
 def _launcher_for(server_files, metadata, workspace):
-    # type: (ServerFiles, str, str) -> Any
+    # type: (ServerFiles, str, str) -> t.Any
     """Return the launcher of the restored version, once that is installed."""
     server = server_files.manifest["server"]
     if not server_files.is_container:
@@ -65,12 +65,12 @@ def _launcher_for(server_files, metadata, workspace):
 
 
 def active_users(stored):
-    # type: (store.Store) -> Dict[str, Dict[str, Any]]
+    # type: (store.Store) -> dict[str, dict[str, t.Any]]
     return {key: user for key, user in stored.each(store.USERS) if user.get("status") != "inactive"}
 
 
 def token_owner(stored):
-    # type: (store.Store) -> Dict[str, str]
+    # type: (store.Store) -> dict[str, str]
     """Return the names of a user and an organization for a new operator token, or {}.
 
     The oldest token is usually the setup's. A token reaches buckets by InfluxQL only in its own organization.
@@ -93,8 +93,8 @@ class Server(rehearsal.Sandbox):
     def __init__(self, server_files, metadata, workspace):
         # type: (ServerFiles, str, str) -> None
         super(Server, self).__init__("", "", launcher=_launcher_for(server_files, metadata, workspace))
-        self._originals = {}  # type: Dict[str, str]
-        self.headers = {}  # type: Dict[str, str]
+        self._originals = {}  # type: dict[str, str]
+        self.headers = {}  # type: dict[str, str]
         """Those that a request needs, while the server serves."""
 
     def take(self, path):
@@ -125,7 +125,7 @@ class Server(rehearsal.Sandbox):
 
     @contextlib.contextmanager
     def serving(self):
-        # type: () -> Iterator[Callable[..., Any]]
+        # type: () -> t.Iterator[t.Callable[..., t.Any]]
         """Start the server, yield a function that sends a request to it, and stop it afterwards."""
         self._begin()
         if not self.wait(WAIT_SECONDS):
@@ -145,7 +145,7 @@ class Server(rehearsal.Sandbox):
             self.launch(["-config", os.devnull], environ, LIFETIME)
 
     def _tidy(self, send):
-        # type: (Callable[..., Any]) -> None
+        # type: (t.Callable[..., t.Any]) -> None
         """Remove what _begin() has added to the metadata."""
 
     def _connect(self):
@@ -201,11 +201,11 @@ class Server2(Server):
         self.headers = {"Authorization": "Token " + token["token"], "Content-Type": "application/json"}
 
     def _tidy(self, send):
-        # type: (Callable[..., Any]) -> None
+        # type: (t.Callable[..., t.Any]) -> None
         send("DELETE", "/api/v2/authorizations/" + self._token_id, headers=self.headers)
 
     def _add_token(self, copy, home):
-        # type: (str, str) -> Dict[str, Any]
+        # type: (str, str) -> dict[str, t.Any]
         """Create an operator token in the copy, and return its record."""
         before = store.Store(copy)
         owner = token_owner(before)
@@ -223,7 +223,7 @@ class Server2(Server):
 
 
 def _environment_of_2x(home):
-    # type: (str) -> Dict[str, str]
+    # type: (str) -> dict[str, str]
     environ = {settings.variable(key): value for key, value in ISOLATED.items()}
     for key in NEVER:
         environ[settings.variable(key)] = translation.NEVER

@@ -4,7 +4,11 @@
 
 """The names of the module typing, also on the nodes whose Python lacks some or all of them.
 
-Only type comments read most of them, and ruff does not. So their imports have "noqa: F401".
+Import this file whole, as t. Ansible looks up each imported name again for every file that it packs, and sorts all
+pending names before each lookup. This name sorts first, so it is found once. Listing its contents in each import
+would almost double the time to build a payload.
+
+ruff does not read type comments. An import that only they use needs "noqa: F401".
 """
 
 from __future__ import absolute_import, division, print_function
@@ -14,29 +18,28 @@ __metaclass__ = type
 import sys
 
 __all__ = [
-    'IO',
-    'Any',
-    'BinaryIO',
-    'Callable',
-    'Collection',
-    'Container',
-    'Dict',
-    'Final',
-    'FrozenSet',
-    'Generator',
-    'Iterable',
-    'Iterator',
-    'List',
-    'Mapping',
-    'Match',
-    'Optional',
-    'Pattern',
-    'Sequence',
-    'Set',
-    'Tuple',
-    'Type',
-    'TypedDict',
-    'Union',
+    "IO",
+    "Any",
+    "BinaryIO",
+    "Callable",
+    "Collection",
+    "Container",
+    "Dict",
+    "Final",
+    "FrozenSet",
+    "Generator",
+    "Iterable",
+    "Iterator",
+    "List",
+    "Mapping",
+    "Match",
+    "Optional",
+    "Pattern",
+    "Sequence",
+    "Set",
+    "Tuple",
+    "TypedDict",
+    "Union",
 ]
 
 if sys.version_info >= (3, 8):
@@ -61,7 +64,6 @@ if sys.version_info >= (3, 8):
         Sequence,
         Set,
         Tuple,
-        Type,
         TypedDict,
         Union,
     )
@@ -73,10 +75,8 @@ else:
         def __getitem__(self, _parameters):
             return self
 
-    Any = BinaryIO = Callable = Generator = IO = Match = Optional = Pattern = Type = Union = _Placeholder()
-    Collection = Container = Dict = Final = FrozenSet = Iterable = Iterator = List = Mapping = Sequence = Set = (
-        Tuple
-    ) = Any
+    IO = Any = BinaryIO = Callable = Collection = Container = Dict = Final = FrozenSet = Generator = _Placeholder()
+    Iterable = Iterator = List = Mapping = Match = Optional = Pattern = Sequence = Set = Tuple = Union = _Placeholder()
 
     def TypedDict(name, _fields, total=True):
         return type(name, (dict,), {})
