@@ -37,6 +37,7 @@ ROLLBACK = {"Tasks of a rollback": ["stage_rollback", "rollback"]}
 UPGRADE = {
     RUN: ["detect", "preflight", "stage", "backup", "upgrade", "verify"],
     **ROLLBACK,
+    "Tasks of a restart, before its verification": ["baseline", "restart"],
     "Tasks of a recovery without SSH": ["remote"],
 }
 MIGRATION = {

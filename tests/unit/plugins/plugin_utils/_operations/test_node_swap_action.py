@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap.data_changes import Metastore, Shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import SERVING_ORDER, STOPPED_ORDER
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import SERVING_ORDER as BACK_ORDER
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.steps import TAKE_SNAPSHOT
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import follower
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.follower import playbook_alive
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.heartbeat import Heartbeat
@@ -72,7 +73,7 @@ class Node:
 
 def test_every_step_has_a_label() -> None:
     data = {Shards.step, Metastore.step, Restore.step}
-    forward = {"look", "verify", *SERVING_ORDER, *STOPPED_ORDER} - {"data"} | data
+    forward = {"look", "verify", TAKE_SNAPSHOT, *SERVING_ORDER, *STOPPED_ORDER} - {"data"} | data
     back = {"ready", "stay", *BACK_ORDER} - {"data"} | data
     assert set(STEPS) == forward | {"undo_" + name for name in back}
 
