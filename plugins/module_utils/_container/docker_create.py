@@ -39,7 +39,8 @@ def request_like(model, config, name, reference):
     # type: (dict[str, t.Any], dict[str, t.Any], str, str) -> Request
     """Return the request for a container like model. config: the model's own settings."""
     host_config = _host_config(model)
-    body = dict(config, Image=reference, HostConfig=host_config, Labels=dict(config["Labels"]))  # type: dict[str, t.Any]
+    labels = dict(config["Labels"])
+    body = dict(config, Image=reference, HostConfig=host_config, Labels=labels)  # type: dict[str, t.Any]
     if DEFERRED_BINDS in body["Labels"]:
         host_config["Binds"] = json.loads(body["Labels"].pop(DEFERRED_BINDS))
     body["ExposedPorts"] = dict(config["ExposedPorts"])
