@@ -49,8 +49,9 @@ def write_run(
         _show_summary(report, html, plan_shown=bool(plan), accept=accept)
     # A run writes such a report before every wave, and publishes none of them.
     is_interim = report["run"]["unfinished"] and plan
-    published = {} if is_interim else artifact(report, to_builtin(plan))
-    return _result(report, published, is_quiet)
+    if is_interim:
+        return _result(report, {}, is_quiet)
+    return _result(report, artifact(report, to_builtin(plan)), is_quiet)
 
 
 def write_merged(dest: str, check_mode: bool, sources: Sequence[Any]) -> Result:
