@@ -125,8 +125,8 @@ def test_empty_plays_within_a_run_are_not_shown(tmp_path: Path) -> None:
 - hosts: all
   gather_facts: false
   tasks:
-    - import_role: {name: dbfleet.upgrade.fleet, tasks_from: wish}
-    - import_role: {name: dbfleet.upgrade.fleet, tasks_from: ask}
+    - import_role: {name: dbfleet.upgrade.fleet, tasks_from: settings}
+    - import_role: {name: dbfleet.upgrade.fleet, tasks_from: validate}
     - set_fact: {started: true}
 - import_playbook: dbfleet.upgrade.cleanup
 - {hosts: nobody, name: An empty play of the user}

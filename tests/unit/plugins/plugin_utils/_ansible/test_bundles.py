@@ -87,7 +87,7 @@ def test_the_smallest_bundle_that_has_all_operations_is_chosen(modules, role, bu
 
 
 def test_every_operation_is_in_a_bundle_and_only_the_public_ones_are_modules():
-    operations = {file.stem for file in (PLUGINS / "module_utils" / "_operations").glob("*.py")} - {"calls"}
-    modules = {file.stem for file in (PLUGINS / "modules").glob("*.py")}
+    operations = {file.stem for file in (PLUGINS / "module_utils" / "_operations").glob("[a-z]*.py")} - {"calls"}
+    modules = {file.stem for file in (PLUGINS / "modules").glob("[a-z]*.py")}
     assert operations == bundles.INTERNAL | bundles.PUBLIC
     assert operations & modules == bundles.PUBLIC
