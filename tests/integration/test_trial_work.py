@@ -13,7 +13,6 @@ import errno
 import getpass
 import itertools
 import os
-import select
 import shutil
 import signal
 import socket
@@ -27,6 +26,7 @@ from trial import Trial, lose_wal_in_new_version
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import new_usage, new_use
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.descriptors import readable
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import ARGUMENTS, Api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.server import rehearsal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import (
@@ -333,7 +333,7 @@ def destinations(server, run):
         for name, url in urls.items():
             server.query(f"CREATE SUBSCRIPTION {name} ON db.autogen DESTINATIONS ALL '{url}'")
         yield
-        assert select.select([tcp, udp], [], [], 0)[0] == []
+        assert readable([tcp, udp], 0) == []
 
 
 @pytest.mark.usefixtures("destinations")

@@ -14,7 +14,6 @@ __metaclass__ = type
 
 import json
 import os
-import select
 import signal
 import time
 import traceback
@@ -22,6 +21,7 @@ import traceback
 from .. import _annotations as t  # noqa: F401
 from .._errors import NEARLY_FULL, FleetError, error_in
 from .._errors import is_full as is_full  # pylint: disable=useless-import-alias  # others import it from here
+from .._host import descriptors
 from .._host import lock as node_lock
 from .._host.job import STDERR, STDIN, STDOUT, Lock, detach, fork, wait_until
 from .._host.paths import free_space, os_path, path_text
@@ -130,7 +130,7 @@ def bounded(work, directory, seconds=RESPONSE_SECONDS):
     child = fork(run)
     os.close(writing_end)
     with os.fdopen(reading_end, "rb") as pipe:
-        readable, _writable, _broken = select.select([pipe], [], [], seconds)
+        readable = descriptors.readable([pipe], seconds)
         answer = pipe.read() if readable else b""
     if not answer:
         os.kill(child, signal.SIGKILL)

@@ -10,13 +10,12 @@ __metaclass__ = type
 
 import multiprocessing
 import os
-import select
 import time
 import traceback
 
 from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, error_in
-from . import procfs
+from . import descriptors, procfs
 
 MOST = 8
 """The largest number of workers that idle_cores() suggests."""
@@ -154,7 +153,7 @@ def _outcome(work, item):
 def _receive(busy):
     # type: (list[t.Any]) -> t.Any
     """Wait for the next result of any busy connection, and remove that connection from busy."""
-    readable, _writable, _failed = select.select(busy, [], [])
+    readable = descriptors.readable(busy)
     connection = readable[0]
     busy.remove(connection)
     try:

@@ -14,10 +14,10 @@ __metaclass__ = type
 
 import json
 import os
-import select
 
 from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, error_in, problem_of
+from ..._host.descriptors import readable
 from ..._host.job import detach
 from ..._host.store import native
 
@@ -64,7 +64,7 @@ def run_detached(work, patience):
 def _read_all(reader, patience):
     # type: (int, float) -> bytes
     received = b""
-    while select.select([reader], [], [], patience)[0]:
+    while readable([reader], patience):
         piece = os.read(reader, READ_SIZE)
         if not piece:
             return received

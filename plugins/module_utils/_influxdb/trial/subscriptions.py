@@ -18,13 +18,13 @@ __metaclass__ = type
 import collections
 import os
 import re
-import select
 import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list, problem_of
+from ..._host.descriptors import readable
 from ..._host.job import monotonic
 from ..._host.procfs import read_text
 from ..._http.client import basic_auth
@@ -267,8 +267,7 @@ def _receive(sinks, seconds):
     """Let some sinks take what arrives, for at least a time."""
     deadline = monotonic() + seconds
     while monotonic() < deadline:
-        readable, _writable, _failed = select.select(sinks, [], [], seconds)
-        for sink in readable:
+        for sink in readable(sinks, seconds):
             sink.receive()
 
 
