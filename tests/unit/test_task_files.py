@@ -103,16 +103,24 @@ def test_no_role_option_is_marked_no_log():
     assert [file for file in specs if "no_log:" in file.read_text(encoding="utf-8")] == []
 
 
-def test_a_task_with_a_secret_argument_is_not_logged():
-    """display_args_to_stdout shows the rendered arguments, and a module can mask only its own result."""
+def logged_with_a_secret(tasks):
+    """Return the names of the tasks that have a secret argument, and lack no_log."""
     secret_names = ["password", "secret", "token", "balancers"]
     for file in ROOT.glob("roles/*/vars/main.yml"):
         variables = yaml.safe_load(file.read_bytes())
         secret_names += [name for name, value in variables.items() if "password" in str(value)]
     with_secret = []
-    for file in ROOT.glob("roles/*/tasks/*.yml"):
-        for task in tasks_in(yaml.safe_load(file.read_bytes())):
-            arguments = str([value for key, value in task.items() if "." in key or key == "module_defaults"])
-            if "dbfleet.upgrade.fleet_step" not in task and any(name in arguments for name in secret_names):
-                with_secret.append(task)
-    assert [task["name"] for task in with_secret if task.get("no_log") is not True] == []
+    for task in tasks:
+        arguments = str([value for key, value in task.items() if "." in key or key == "module_defaults"])
+        if "dbfleet.upgrade.fleet_step" not in task and any(name in arguments for name in secret_names):
+            with_secret.append(task)
+    return [task["name"] for task in with_secret if task.get("no_log") is not True]
+
+
+def test_a_task_with_a_secret_argument_is_not_logged():
+    """display_args_to_stdout shows the rendered arguments, and a module can mask only its own result."""
+    leaking = {"name": "Leak", "dbfleet.upgrade.influxdb_info": {"password": "{{ influxdb_admin_password }}"}}
+    assert logged_with_a_secret([leaking, {**leaking, "no_log": True}]) == ["Leak"]
+    tasks = [task for file in ROOT.glob("roles/*/tasks/*.yml") for task in tasks_in(yaml.safe_load(file.read_bytes()))]
+    assert tasks
+    assert logged_with_a_secret(tasks) == []

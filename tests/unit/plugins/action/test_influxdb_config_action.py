@@ -67,6 +67,7 @@ class Node(influxdb_config.ActionModule):
         [call] = json.loads(module_args["calls"])
         assert (module_name, call["module"]) == ("dbfleet.upgrade.fleet_calls", "node_note")
         note = call["arguments"]
+        assert note["encoding"] == "base64", "ansible-core 2.22 would redact the text in the diff"
         return {"responses": [self._note(note["path"], base64.b64decode(note["content"]))]}
 
     def read_file(self, path: str) -> bytes:

@@ -23,7 +23,9 @@ echo "$password $*" | head -n 1 >> "$(dirname "$0")/logins"
 exit 255
 """
 ACTION_PLUGINS = Path(delegation.__file__).parents[3] / "tests" / "tools" / "action_plugins"
+COUCHDB = {"package": "couchdb", "program": "couchdb", "service": "couchdb"}
 TASKS = {
+    "info": {"operation": {"name": "node_info", "options": COUCHDB}},
     "lock": {"operation": {"name": "node_lock", "options": {"state_dir": "/unused", "run_id": "r1"}}},
     "cleanup": {"operation": {"name": "node_cleanup", "options": {"state_dir": "/unused"}}},
 }
