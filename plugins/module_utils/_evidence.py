@@ -33,6 +33,7 @@ REPEATED_AFTER = REPEATED + ":%Y%m%dT%H%M%SZ"
 REJECTED = "clients-rejected"
 ROLLOUT_BLOCKERS = (RELAPSED, REJECTED)
 """The findings of an upgraded node that hold the other nodes."""
+DATA_HIDDEN = "data-hidden"
 NOT_CHECKED = "not-checked"
 NOT_RECORDED = "not-recorded"
 """The reason of an error if the server does not record the evidence, so that no retry can get it."""

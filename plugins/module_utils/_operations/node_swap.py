@@ -94,7 +94,6 @@ SHARDS = dict(
 SNAPSHOT = dict(DATA_DIRECTORIES, meta_dir={"type": "path"}, restore={"type": "bool", "default": False}, **FILE_OPTIONS)
 COUCHDB = {
     "baseline": {"type": "dict", "required": True},  # the arguments of cloudant_baseline, without the password
-    "service": {"type": "dict"},  # ignored
     "password": {"type": "str", "no_log": True},
 }
 READY = {

@@ -16,13 +16,12 @@ import re
 
 from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, name_list, problem_of
-from .._evidence import finding, unknown
+from .._evidence import DATA_HIDDEN, finding, unknown
 from .._host import service_info, staleness
 from . import access, rule
 from .observer import Observer  # noqa: F401
 
 LISTED = 5
-DATA_HIDDEN = "data-hidden"
 _LOCATES_DATA = re.compile(r"\[(meta|data)\] (wal-)?dir$|(bolt|sqlite|engine)-path$|store$|\[couchdb\] database_dir$")
 _CONNECTS_PEERS = re.compile(r"vm\.args -(s?name|setcookie|proto_dist)$")
 _ERLANG_NAME = re.compile(r"vm\.args -s?name$")

@@ -13,6 +13,7 @@ What an earlier report has named stays named until a run has evidence that the n
 
 from __future__ import annotations
 
+from .._node import restart
 from .._node.fleet import Fleet
 from .._products.registry import BY_ROLE
 from .._records import Facts
@@ -43,7 +44,7 @@ def is_left_out(fleet: Fleet, node: Facts) -> bool:
 
 def can_stay_out(facts: Facts, direction: str) -> bool:
     """Return whether a node's change takes it out of service in a way that only a controller ends."""
-    if "while_stopped" in facts.get("fleet_hook_files", {}):
+    if restart.HOOK in facts.get("fleet_hook_files", {}):
         return True
     return _may_drain(facts) or BY_ROLE[facts["fleet_role"]].can_stay_out(facts, direction)
 

@@ -17,6 +17,7 @@ from datetime import datetime
 from functools import cached_property
 
 from ...module_utils._errors import FleetError
+from ...module_utils._evidence import DATA_HIDDEN
 from ...module_utils._host import restart_record
 from ...module_utils._product_names import product_of
 from ...module_utils._runtime.layout import Layout
@@ -290,7 +291,7 @@ class Fleet(Scope):
     def accept(self) -> list[str]:
         """The ids of the blockers that are accepted on this node."""
         accepted = [id_ for id_ in ids_for(self.accept_entries, [self.host.name]) if id_ not in self.withheld]
-        if "data-hidden" in accepted and self.restart.get("hides_data"):
+        if DATA_HIDDEN in accepted and self.restart.get("hides_data"):
             accepted += FOLLOW_FROM_HIDDEN_DATA
         return accepted
 

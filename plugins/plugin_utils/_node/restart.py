@@ -14,6 +14,7 @@ from __future__ import annotations
 from typing import Any
 
 from ...module_utils._errors import FleetError
+from ...module_utils._evidence import DATA_HIDDEN
 from ...module_utils._host import restart_record
 from ...module_utils._release import canonical
 from ...module_utils._service.rule import UNOBSERVED
@@ -30,7 +31,6 @@ from .product import role_record
 
 PHASES = ["baseline", "restart", "verify"]
 HOOK = "while_stopped"
-DATA_HIDDEN = "data-hidden"
 KEPT_REQUESTS = 20
 
 

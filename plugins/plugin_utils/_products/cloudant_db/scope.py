@@ -281,6 +281,14 @@ class CloudantDb(ProductScope):
         return self.host.call(NODE_SERVICE, state=state, **self.service_options(backup_dir), **options)
 
     @property
+    def single_node_options(self) -> Facts | None:
+        """The option couchdb of node_swap, with which a node without peers completes its baseline before its stop."""
+        if not self.is_single:
+            return None
+        baseline = {**self.baseline_options, "password": None}
+        return {"baseline": baseline, "password": self.admin_password or None}
+
+    @property
     def baseline_options(self) -> Facts:
         """The options of cloudant_baseline. Views are checked only on Apache CouchDB."""
         return {

@@ -246,12 +246,8 @@ def _require_readable_data(db: CloudantDb) -> None:
 
 def _swap(db: CloudantDb, swap: Callable[..., Swap]) -> None:
     """Run packages.swap_to_new or swap_to_old. The swap of a single node also completes its baseline."""
-    single = None
-    if db.is_single:
-        baseline = {**db.baseline_options, "password": None}
-        single = {"baseline": baseline, "password": db.admin_password or None}
     may_be_stopped = db.swap_begun and bool(db.node["resume"])  # after a failed verification
-    swap(db.fleet, **_swap_options(db), couchdb=single, serving=not may_be_stopped)
+    swap(db.fleet, **_swap_options(db), couchdb=db.single_node_options, serving=not may_be_stopped)
 
 
 def _query_shards(db: CloudantDb, sole: bool = False, sample: bool = False) -> CopiesInfo:

@@ -64,14 +64,11 @@ def prepare_plain_restart(db: CloudantDb) -> None:
 
 
 def _swap_options(db: CloudantDb) -> Facts:
-    single = None
-    if db.is_single:
-        single = {"baseline": {**db.baseline_options, "password": None}, "password": db.admin_password or None}
     return {
         "service": db.service,
         "log_file": db.log_file or None,
         "ready": ready_probe(db.local_address, "", db.ready_timeout),
-        "couchdb": single,
+        "couchdb": db.single_node_options,
     }
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import posixpath
 from collections.abc import Callable
 
+from .....module_utils._evidence import DATA_HIDDEN
 from ...._node import outage, restart
 from ...._node.checks import finding
 from ...._records import Facts, Finding
@@ -71,10 +72,10 @@ def _with_hidden_data(db: InfluxDB, pending: Facts) -> Facts:
     fleet = db.fleet
     findings = list(pending["findings"])
     elsewhere = [entry for entry in fleet.findings if entry["id"] == "shards-elsewhere"]
-    if elsewhere and not any(entry["id"] == restart.DATA_HIDDEN for entry in findings):
-        remedy = f"undo that, or add {restart.DATA_HIDDEN} to fleet_accept"
-        findings.append(finding(restart.DATA_HIDDEN, "blocker", elsewhere[0]["message"], remedy, subjects=[]))
-    if any(entry["id"] == restart.DATA_HIDDEN for entry in findings):
+    if elsewhere and not any(entry["id"] == DATA_HIDDEN for entry in findings):
+        remedy = f"undo that, or add {DATA_HIDDEN} to fleet_accept"
+        findings.append(finding(DATA_HIDDEN, "blocker", elsewhere[0]["message"], remedy, subjects=[]))
+    if any(entry["id"] == DATA_HIDDEN for entry in findings):
         fleet.findings = [entry for entry in fleet.findings if entry["id"] not in OTHER_DIRECTORIES]
     return {**pending, "findings": findings}
 
