@@ -65,7 +65,7 @@ ARGUMENTS = {
     "members": {"type": "list", "elements": "str"},  # those restored together, if they are not the backup's
     "package": {"type": "dict", "options": PACKAGE},  # installed instead of the backup's
     "product": {"type": "str", "choices": [INFLUXDB, COUCHDB]},
-    "again": {"type": "bool", "default": False},  # begin anew even if the node is restored, or a start was tried
+    "again": {"type": "bool", "default": False},  # start over even if the node is restored, or a start was tried
     "accept": {"type": "list", "elements": "str", "default": []},
     "keep_expired": {"type": "bool", "default": False},  # make a retention infinite that would delete restored data
     "drill": {"type": "bool", "default": False},  # hold what the server would send to others

@@ -12,6 +12,8 @@ predicted  returns findings for what would change with target
 recorded   saves the baseline in backup_dir, but keeps that of a restart that was never verified
 reopened   marks the baseline as unverified before another restart; the service need not respond
 compared   compares the service with the baseline
+pending    returns the reasons for a restart, and the findings against it
+tested     starts a second server with the next start's settings, and returns why that has failed
 """
 
 from __future__ import absolute_import, division, print_function

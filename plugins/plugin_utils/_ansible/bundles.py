@@ -5,7 +5,7 @@
 """Chooses the *bundle* for a step's calls: the module that has their operations, and runs them in one go.
 
 Ansible builds each module's payload in every run, at about a second per MB, and sends all of it with every call.
-So there are few bundles, and an ordinary change uses only two: the small one, and that of its product.
+So there are few bundles. Most calls of a change travel in two of them: the small one, and that of its product.
 """
 
 from __future__ import annotations

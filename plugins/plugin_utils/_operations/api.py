@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs an operation that only queries an API: in the step's process if possible, as the API modules do."""
+"""Runs an operation that needs only an API: in the step's process if possible, as the API modules do."""
 
 from __future__ import annotations
 
