@@ -73,6 +73,10 @@ configuration-repeated:
   severity: blocker
   meaning: An ini file has different values for one key. CouchDB uses the first before 3.3, and the last from then on.
   action: Keep one line for each key.
+connections-unchecked:
+  severity: blocker
+  meaning: The restored server does not let the run read `/_membership`, so a member that stays disconnected would go unnoticed.
+  action: Give the inventory the login of the backup's time. Or accept the finding, and check the members yourself after the restore.
 cookie-monster:
   severity: error
   meaning: CouchDB 3.2 and later do not start with the old default cookie.
@@ -175,8 +179,8 @@ members-changed:
   action: Check `-name` in `vm.args`.
 members-unchecked:
   severity: blocker
-  meaning: A restore cannot read `/_membership`, usually for lack of a login. An unknown or a disconnected member would go unnoticed.
-  action: Correct the inventory's credentials. Or check the members yourself, before and after the restore, and accept the finding.
+  meaning: A restore cannot read `/_membership`, usually for lack of a login. A member outside the inventory would mix its newer data with the backup's.
+  action: Correct the inventory's credentials. Or check the members yourself, and accept the finding.
 membership-differs:
   severity: error
   meaning: The nodes report different members, or the new Erlang could not connect to the old.

@@ -102,8 +102,13 @@ def predict_undo(work):
     at_start = _known(work.record.fields.get("started_state"))
     now = _known(former_state(work))
     prediction = {"opens": bool(before_restore and logins.opens(before_restore, now)), "logins": {}}  # type: Outlook
-    if before_restore and at_start:
-        own = work.host.product.own_login(work.options.get("credentials") or {})
+    if not before_restore:
+        return prediction
+
+    own = work.host.product.own_login(work.options.get("credentials") or {})
+    prediction["checks_logins"] = before_restore["checks_logins"]
+    prediction["will_be_rejected"] = logins.will_be_rejected(before_restore, own)
+    if at_start:
         since_start = logins.differences(at_start, now, own)
         for kind, names in logins.differences(before_restore, now, own).items():
             prediction["logins"][kind] = [name for name in names if name in since_start.get(kind, ())]

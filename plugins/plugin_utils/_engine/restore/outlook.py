@@ -57,36 +57,44 @@ def expected(node: Restore) -> Iterator[Finding]:
         message = f"Could not check whether the restore opens the server, or brings back revoked logins: {problem}"
         yield node.finding("access-unchecked", "blocker", message, "remove the cause, or check both after the restore")
     if "problem" not in prediction:
-        yield from _about_admin(node, prediction)
+        _require_admin(node, prediction)
+        yield from _about_connections(node, prediction)
         yield from _about_logins(node, prediction)
         yield from _about_retention(node, prediction)
 
 
 def _rejected(node: Restore) -> str:
     variables = names(list(product_of_backup(node).variables.values()))
-    return f"The backup does not accept the inventory's {variables} as an administrator's"
+    return f"The restored server will not accept the inventory's {variables} as an administrator's"
 
 
-def _about_admin(node: Restore, prediction: Outlook) -> Iterator[Finding]:
-    """Foresee a lack of a login for the restored server. With fleet_restore_keep, its peers would act before anyone could."""
-    product = product_of_backup(node)
-    lacks_login = prediction["checks_logins"] and "username" not in product.credentials()
-    if not lacks_login and not prediction["will_be_rejected"]:
-        return
-    if node.keep and product.has_peers:
+def _will_lack_login(node: Restore, prediction: Outlook) -> bool:
+    if prediction.get("checks_logins") and "username" not in product_of_backup(node).credentials():
+        return True
+    return bool(prediction.get("will_be_rejected"))
+
+
+def _require_admin(node: Restore, prediction: Outlook) -> None:
+    """With fleet_restore_keep and no login for the restored server, its peers would act before anyone could."""
+    if node.keep and product_of_backup(node).has_peers and _will_lack_login(node, prediction):
         raise FleetError(
             f"fleet_restore_keep={node.keep} needs an administrator of the restored server. {_rejected(node)}",
             remedy=f"set them to what was valid at {timestamp(node.found['manifest']['began'])}, and let a running server"
             " accept that too. If that is lost, see docs/restore_by_hand.md#if-the-credentials-are-lost",
             reason="credentials",
         )
-    if len(node.members) > 1:
+
+
+def _about_connections(node: Restore, prediction: Outlook) -> Iterator[Finding]:
+    if len(node.members) > 1 and _will_lack_login(node, prediction):
         message = f"The run will be unable to check that the restored members see each other. {_rejected(node)}"
-        yield node.finding("members-unchecked", "blocker", message, "check /_membership yourself after the restore")
+        yield node.finding("connections-unchecked", "blocker", message, "check /_membership yourself after the restore")
 
 
 def about_undo(node: Restore) -> Iterator[Finding]:
-    return _about_logins(node, _query(node, "predicted"))
+    prediction = _query(node, "predicted")
+    yield from _about_connections(node, prediction)
+    yield from _about_logins(node, prediction)
 
 
 def _about_logins(node: Restore, prediction: Outlook) -> Iterator[Finding]:

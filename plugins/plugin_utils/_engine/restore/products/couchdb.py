@@ -20,13 +20,17 @@ from .. import choice, couchdb_peers, erlang_names
 from ..scope import Restore
 from .product import Product, listed
 
-UNCHECKED = "members-unchecked"
-UNCHECKED_REMEDY = (
-    "set cloudant_db_admin_user and cloudant_db_admin_password to a login that the server accepts, and run again;"
-    f" or check /_membership yourself, and add {UNCHECKED} to fleet_accept"
-)
+MEMBERS_UNCHECKED = "members-unchecked"
+CONNECTIONS_UNCHECKED = "connections-unchecked"
 LOOPBACK = ("127.0.0.1", "localhost", "nohost")
 """No other machine can connect to a node with one of these in its Erlang name."""
+
+
+def _remedy_for(unchecked: str) -> str:
+    return (
+        "set cloudant_db_admin_user and cloudant_db_admin_password to a login that the server accepts, and run again;"
+        f" or check /_membership yourself, and add {unchecked} to fleet_accept"
+    )
 
 
 class CouchDB(Product):
@@ -68,7 +72,7 @@ class CouchDB(Product):
                 message = (
                     f"Could not check for members outside the inventory, whose newer data would mix: {error.problem}"
                 )
-                node.findings += [node.finding(UNCHECKED, "blocker", message, UNCHECKED_REMEDY)]
+                node.findings += [node.finding(MEMBERS_UNCHECKED, "blocker", message, _remedy_for(MEMBERS_UNCHECKED))]
             return
         choice.require_known(peers, self._erlang_names(), backup)
 
@@ -91,8 +95,9 @@ class CouchDB(Product):
             connected = restored_members.wait_for(node, node.server, expected)
         except FleetError as error:  # the inventory's credentials may be newer than the backup, or missing
             problem = f"Could not check that the restored members see each other: {error.problem}"
-            if UNCHECKED not in node.accept:
-                raise FleetError(problem, remedy=UNCHECKED_REMEDY, reason=UNCHECKED) from error
+            if CONNECTIONS_UNCHECKED not in node.accept:
+                remedy = _remedy_for(CONNECTIONS_UNCHECKED)
+                raise FleetError(problem, remedy=remedy, reason=CONNECTIONS_UNCHECKED) from error
             node.notes += [problem]
             return
         if strangers := sorted(set(connected) - set(expected)):

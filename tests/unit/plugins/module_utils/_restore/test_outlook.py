@@ -468,6 +468,19 @@ def test_an_undo_names_only_the_logins_that_were_revoked_after_the_restore(tmpdi
     assert server.call("predicted", name="undo").outlook(False)["outlook"]["logins"][logins.RETURNING] == ["revoked"]
 
 
+@pytest.mark.parametrize("had_login", [False, True])
+def test_an_undo_knows_whether_the_server_before_the_restore_had_the_runs_login(tmpdir, monkeypatch, had_login):
+    server = test_undo.Server(tmpdir)
+    before = with_users("couchdb", **{"a" if had_login else "b": SHA1})
+    monkeypatch.setattr(test_node_restore.Plain, "read_state", lambda *_arguments: before)
+    monkeypatch.setattr(
+        test_node_restore.Plain, "own_login", lambda _self, given: own(before, username="a", password="secret")
+    )
+    server.restore()
+    prediction = server.call("predicted", name="undo").outlook(False)["outlook"]
+    assert prediction["will_be_rejected"] == (not had_login)
+
+
 def test_an_undo_changes_no_duration(tmpdir, monkeypatch):
     server = test_undo.Server(tmpdir)
     server.product_class = Expiring

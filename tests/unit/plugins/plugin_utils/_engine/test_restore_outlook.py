@@ -68,12 +68,18 @@ def test_each_wider_access_is_a_decision_of_its_own(found, ids):
 
 @pytest.mark.parametrize(
     ("found", "ids"),
-    [({"will_be_rejected": True}, ["members-unchecked"]), ({"checks_logins": True}, ["members-unchecked"]), ({}, [])],
+    [
+        ({"will_be_rejected": True}, ["connections-unchecked"]),
+        ({"checks_logins": True}, ["connections-unchecked"]),
+        ({}, []),
+    ],
 )
 def test_a_cluster_that_will_reject_the_run_needs_its_decision_before_any_change(monkeypatch, found, ids):
     monkeypatch.setattr(Restore, "members", ["a", "b"])
     monkeypatch.setattr(Restore, "_options", lambda _node, _name: {"host": "a"})
     assert stopping(node_with(found, "couchdb")) == ids
+    about_undo = outlook.about_undo(node_with(found, "couchdb"))
+    assert [finding["id"] for finding in about_undo if finding["severity"] == "blocker"] == ids
 
 
 @pytest.mark.parametrize(("can_lengthen", "ids"), [(True, []), (False, ["retention-shortened"])])

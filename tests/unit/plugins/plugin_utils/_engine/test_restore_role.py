@@ -33,6 +33,7 @@ CHANGE = (steps.stop, steps.replace, steps.start, steps.verify)
 INCOMPLETE = "cluster-incomplete"
 REPEATED = "restore-repeated"
 UNCHECKED = "members-unchecked"
+UNCONFIRMED = "connections-unchecked"
 DENIED = {"failed": True, "msg": "401", "reason": "credentials"}
 DECISION = "restore-repeated:19700102T010000Z"
 NO_REPLICATIONS = {"jobs": [], "job_count": 0, "own_ids": [], "peer_ids": [], "databases": {}, "unchecked": 0}
@@ -345,14 +346,20 @@ def test_a_member_that_does_not_connect_fails_every_run(cluster, monkeypatch):
 def test_members_that_cannot_be_listed_need_a_decision(cluster):
     cluster.response = DENIED
     assert (cluster.run(), cluster.changes) == ([UNCHECKED] * 3, [])
-    assert cluster.run(fleet_accept=["restore-replaces", UNCHECKED]) == ["done"] * 3
+    assert cluster.run(fleet_accept=["restore-replaces", UNCHECKED, UNCONFIRMED]) == ["done"] * 3
     assert "Could not check that the restored members see each other" in cluster.reason()
+
+
+@pytest.mark.parametrize(("accepted", "remaining"), [(UNCHECKED, UNCONFIRMED), (UNCONFIRMED, UNCHECKED)])
+def test_unknown_members_and_unconfirmed_connections_are_separate_decisions(cluster, accepted, remaining):
+    cluster.response = DENIED
+    assert cluster.run(fleet_accept=["restore-replaces", accepted]) == [remaining] * 3
 
 
 def test_a_restored_cluster_fails_every_run_until_its_members_can_be_checked(cluster):
     cluster.running = dict.fromkeys(HOSTS, False)
     membership, cluster.response = cluster.response, DENIED
-    assert cluster.run() == cluster.run() == [UNCHECKED] * 3
+    assert cluster.run() == cluster.run() == [UNCONFIRMED] * 3
     assert set(cluster.states.values()) == {"started"}
     cluster.response = membership
     assert cluster.run() == ["nothing"] * 3
