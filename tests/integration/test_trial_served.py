@@ -226,6 +226,23 @@ def test_a_forgotten_write_to_an_uncounted_twin_is_a_loss(server, served, twins,
     assert f'field "{lost[0]}"' in served()["differences"][0]
 
 
+@extra
+@pytest.mark.parametrize("segment_is", ["open", "closed"])
+def test_writers_hide_no_forgotten_write_to_an_uncounted_twin(server, served, twins, monkeypatch, segment_is):
+    monkeypatch.setattr(shards_to_count, "FLUSH_SECONDS", 0)
+    segment = max(server.wal_dir.glob("db/*/*/*.wal"))
+    before = segment.read_bytes()
+    server.write("db", "m b=3i 1")
+    if segment_is == "closed":  # a start continues the last segment, unless that is empty
+        server.stop()
+        segment.with_name(f"_{int(segment.stem[1:]) + 1:05}.wal").write_bytes(before)
+        server.start()
+    segment.write_bytes(before)
+    with repeating(lambda number: server.write("db", f"busy v=1 {number}")):
+        record = served()
+    assert any('field "b"' in difference for difference in record["differences"])
+
+
 @pytest.mark.parametrize("linked", ["db/autogen", pytest.param("db", marks=extra)])
 def test_a_link_that_a_restart_ignores_is_a_loss(server, served, linked):
     server.write("db", [f"m,n={number} v=1 1" for number in range(5)])

@@ -26,6 +26,8 @@ from .snappy import decompress
 from .tombstones import ALL_TIME, RANGE
 
 SUFFIX = ".wal"
+SEGMENT_SIZE = 10 << 20
+"""The server closes a segment with the first entry that exceeds this size, or earlier for a flush."""
 HEADER = struct.Struct(">BI")
 """Of an entry, its type and length. Of an operation, the type and number of its points."""
 

@@ -267,6 +267,9 @@ class Caches(object):
 
     Every write adds to the size of a cache. So the trial server's size must lie between those of the live server before
     and after the WAL was copied. Use measured() for the copy, then call read_trial(), then differing().
+
+    Writes during the copy cannot make up for a cut in the open segment: the server puts them behind a hole, where a
+    start stops reading. They can for a cut in a closed one, so each of those must then have its full size.
     """
 
     def __init__(self, api, wal_dir, shards):
@@ -313,7 +316,14 @@ class Caches(object):
         before = self._live_before.get(shard_id, UNKNOWN_SIZE)
         in_trial = self._in_trial.get(shard_id, UNKNOWN_SIZE)
         after = self._live_after.get(shard_id, UNKNOWN_SIZE)
+        if before != after and self._has_short_segment(shard):
+            return False
         return 0 <= before <= in_trial <= after
+
+    def _has_short_segment(self, shard):
+        # type: (str) -> bool
+        closed = [status(os.path.join(self._directories[shard], name), True) for name in self._segments(shard)[:-1]]
+        return any(info and info.st_size <= wal.SEGMENT_SIZE for info in closed)
 
     def _read(self, api):
         # type: (t.Any) -> dict[str, int]

@@ -36,10 +36,9 @@ from ..formats.protobuf import varint
 from ..formats.series_file import SERIES
 from ..formats.shard import INDEX_DIRECTORY
 from ..formats.shards import is_skipped_link
+from ..formats.wal import SEGMENT_SIZE
 
 SEGMENT = re.compile(r"_(\d+)\.wal$")
-SEGMENT_SIZE = 10 << 20
-"""The server closes a WAL segment when it exceeds this size."""
 LOG_CHECKSUM = struct.Struct(">I")
 
 SKIPPED_LINK = "{0} is a symbolic link, which the server ignores when it starts; a bind mount works"

@@ -14,6 +14,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.timestamps import BILLION, format_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import shards_to_count
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import evidence
 
@@ -114,3 +115,16 @@ def differing(tmpdir, sizes):
 def test_a_cache_of_unknown_size_differs(tmpdir, monkeypatch, variant):
     monkeypatch.setattr(shards_to_count, "WRITE_SECONDS", 0)
     assert (differing(tmpdir, CACHES), differing(tmpdir, variant.sources)) == ([], [SHARD])
+
+
+@pytest.mark.parametrize(
+    ("closed_bytes", "after", "expected"),
+    [(wal.SEGMENT_SIZE, 30, [SHARD]), (wal.SEGMENT_SIZE + 1, 30, []), (wal.SEGMENT_SIZE, 10, [])],
+)
+def test_writes_during_the_copy_hide_no_cut_in_a_closed_segment(tmpdir, monkeypatch, closed_bytes, after, expected):
+    monkeypatch.setattr(shards_to_count, "WRITE_SECONDS", 0)
+    monkeypatch.setattr(shards_to_count, "FLUSH_SECONDS", 0)
+    with tmpdir.join(SHARD, "_00001.wal").open("wb", ensure=True) as closed:
+        closed.truncate(closed_bytes)
+    tmpdir.join(SHARD, "_00002.wal").write("entry")
+    assert differing(tmpdir, dict(CACHES, after={"1": after})) == expected
