@@ -109,7 +109,9 @@ def _require_member(node: Restore, survey: Facts) -> None:
 
 def _require_no_twin(node: Restore, cluster: RebuiltCluster, lost: Facts) -> None:
     """Refuse a member that runs on another machine. A connection can outlast a dead one by 75 seconds."""
-    if lost["is_connected"] and not node.found["current"]["running"]:
+    if not lost["is_connected"] or node.found["current"]["running"]:
+        return
+    if not node.is_running_now():
         raise FleetError(
             f"{cluster.name} is connected to its peers, but does not run on {node.host.name}",
             remedy="stop it on the machine that runs it. If that has just died, run again in two minutes",

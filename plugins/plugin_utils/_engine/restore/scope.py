@@ -128,6 +128,11 @@ class Restore(Fleet):
         if not self.is_undo:
             self.source = self.found["manifest"]["host"]
 
+    def is_running_now(self) -> bool:
+        """Ask the node again. The detached process of a killed run may have started the server since the inspection."""
+        inspected = self.host.call(NODE_RESTORE, state="inspected", **self._options(self.found["name"]))
+        return inspected["current"]["running"]
+
     def check(self) -> None:
         """Run the checks that need no copy."""
         options = self._options(self.found["name"])

@@ -139,6 +139,19 @@ def test_what_the_peers_show_can_refuse_it(member, lost, cause, named):
     member.lost.update(lost)
     assert member.run() == cause
     assert named in member.reason
+
+
+def test_a_member_that_a_killed_run_starts_during_the_checks_is_not_its_own_twin(member, monkeypatch):
+    modules = member.modules()
+    survey = modules["cloudant_cluster_info"]
+
+    def start_and_survey(options):
+        member.found = {**member.found, "current": dict(member.found["current"])}
+        member.runs()
+        return survey(options)
+
+    monkeypatch.setattr(member, "modules", lambda: {**modules, "cloudant_cluster_info": start_and_survey})
+    assert member.run(check_mode=True) == "planned"
     assert member.events == []
 
 
