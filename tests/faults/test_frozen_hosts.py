@@ -55,9 +55,9 @@ def test_a_host_that_freezes_in_its_swap_is_unreachable_and_finishes_later(fleet
 def test_a_host_that_freezes_in_a_hook_ends_the_run(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1")
     hook = one.folder / "hook.yml"
-    hook.write_text(json.dumps([{"ansible.builtin.raw": "touch /run/in-hook; sleep 3600"}]))
+    hook.write_text(json.dumps([{"ansible.builtin.raw": "touch /tmp/in-hook; sleep 3600"}]))
     run = one.start(fleet_hook_preflight=str(hook), fleet_reconnect_timeout=60)
-    one.act_when(run, "influx1", "test -e /run/in-hook")
+    one.act_when(run, "influx1", "test -e /tmp/in-hook")
     with frozen(one, "influx1"):
         run.wait()
     assert run.refusal
@@ -82,10 +82,10 @@ def test_status_with_sudo_outlasts_a_stall_and_reports_a_freeze(fleet: Callable[
 @pytest.mark.parametrize("core", [defaults.OLDEST_CORE, defaults.CORE])
 def test_a_hook_gets_a_new_login_by_resetting_the_connection(fleet: Callable[..., Fleet], core: str) -> None:
     one = fleet("--nodes", "1", core=core)
-    note_login = {"ansible.builtin.raw": "echo $SSH_CONNECTION >> /run/logins", "become": False}
+    note_login = {"ansible.builtin.raw": "echo $SSH_CONNECTION >> /tmp/logins", "become": False}
     hook = one.folder / "hook.yml"
     hook.write_text(json.dumps([note_login, {"ansible.builtin.meta": "reset_connection"}, note_login]))
     run = one.run(fleet_hook_after_node=str(hook))
     assert run.code == 0, run.text
-    before, after = one.sh("influx1", "cat /run/logins").splitlines()
+    before, after = one.sh("influx1", "cat /tmp/logins").splitlines()
     assert before != after
