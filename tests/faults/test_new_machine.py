@@ -204,6 +204,7 @@ def test_another_server_is_refused_until_it_is_stopped_and_an_undo_brings_it_bac
         with closing(Influx(one.address(node))) as client:
             client.query(f"CREATE DATABASE of_{node}")
     back_up(one)
+    one.sh("influx2", f"rm -r {DIRECTORY}/influx2")  # a newer backup of its own would need another decision
     carry_backups(one, NODE, one, "influx2")
     onto_second = {**ACCEPTED, "fleet_hosts": "influx2", "fleet_backup_host": NODE}
 
