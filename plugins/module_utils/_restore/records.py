@@ -154,7 +154,9 @@ Unfinished = t.TypedDict(
 # The result
 
 Earlier = t.TypedDict(
-    "Earlier", {"name": str, "time": float, "is_same": bool, "condition": str, "decision": str}, total=False
+    "Earlier",
+    {"name": str, "host": str, "time": float, "is_same": bool, "condition": str, "decision": str},
+    total=False,
 )
 """A finished restore that the run would repeat or replace. See serving.py."""
 OldSetting = t.TypedDict("OldSetting", {"place": str, "change": str})

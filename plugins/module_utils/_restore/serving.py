@@ -55,6 +55,7 @@ def finished_restore(backup, record, host, is_drill, accept):
         return {}
     return {
         "name": record.fields["name"],
+        "host": record.fields["manifest"]["host"],
         "time": record.fields["stopped_at"],
         "is_same": is_rebuild or record.is_about(backup),  # a rebuild takes no data from its backup
         "condition": condition,
@@ -83,6 +84,7 @@ def _superseded_restore(backup, record, host, accept):
         return {}
     return {
         "name": manifest["name"],
+        "host": manifest["host"],
         "time": history.restores_of(record.state_dir, manifest)[-1]["data"]["began"],
         "is_same": True,
         "condition": SUPERSEDED,

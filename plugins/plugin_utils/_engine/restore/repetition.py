@@ -11,6 +11,7 @@ still serve the restored data, there is nothing to do, and if it is gone on all,
 from __future__ import annotations
 
 from ....module_utils._backup.order import rank_of
+from ....module_utils._restore.records import Earlier
 from ....module_utils._restore.serving import DOWN, INCOMPLETE, SERVED, SUPERSEDED, UNKNOWN
 from ..._node.checks import finding
 from ..._records import Finding
@@ -44,13 +45,21 @@ def blockers(node: Restore) -> list[Finding]:
     if earlier["is_same"]:
         message += f". {_CONDITIONS[earlier['condition']]}"
         alternative = _ALTERNATIVES[earlier["condition"]]
-    elif not node.full_backup_name and rank_of(node.found["manifest"]) > earlier["time"]:
+    elif _selects_later_backup(node, earlier):
         message += f". The same command would now restore {node.found['name']}, which was taken since"
         alternative = "if you mean that backup, name it with fleet_backup_name"
     else:
         return []
     remedy = f"{alternative}. To replace the data nevertheless, add {earlier['decision']} to fleet_accept"
     return [finding("restore-repeated", "blocker", message, remedy, subjects=[earlier["decision"]])]
+
+
+def _selects_later_backup(node: Restore, earlier: Earlier) -> bool:
+    """Return whether the earlier restore's command would have this result. With another fleet_backup_host, it would not."""
+    manifest = node.found["manifest"]
+    if node.full_backup_name or manifest["host"] != earlier["host"]:
+        return False
+    return rank_of(manifest) > earlier["time"]
 
 
 def how_to_repeat(cluster: Cluster) -> str:

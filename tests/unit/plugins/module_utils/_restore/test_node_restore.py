@@ -472,7 +472,9 @@ def test_a_restore_stays_finished_when_another_has_followed_it(tmpdir, since):
     server.back_up("second")
     server.restore(name="first")
     if since == "restored":
-        assert server.call("inspected", name="second").inspect()["earlier"]["is_same"] is False
+        inspected = server.call("inspected", name="second").inspect()
+        assert inspected["earlier"]["is_same"] is False
+        assert inspected["earlier"]["host"] == inspected["manifest"]["host"]
         server.restore(name="second")
     else:
         server.restore("prepared", name="second")

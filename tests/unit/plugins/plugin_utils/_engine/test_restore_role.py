@@ -54,6 +54,7 @@ class Cluster:
         self.searching = []
         self.conditions = {}
         self.restored_at = 90000
+        self.restored_from = ""
         self.changes = []
         self.failure = None
         self.kill = None
@@ -75,7 +76,7 @@ class Cluster:
         condition = self.conditions.get(host, "served")
         if state == "started" and condition != "gone" and DECISION not in accept:
             earlier = {"name": self.restoring[host], "time": self.restored_at, "decision": DECISION}
-            earlier.update(is_same=self.restoring[host] == name, condition=condition)
+            earlier.update(is_same=self.restoring[host] == name, condition=condition, host=self.restored_from or host)
         return {
             "name": name,
             "backups": self.backups[host],
@@ -237,6 +238,14 @@ def test_a_backup_that_was_taken_since_the_restore_must_be_named(cluster):
     cluster.backups = {name: ["r1", "r2", "r3"] for name in HOSTS}
     assert cluster.run() == [REPEATED] * 3
     assert cluster.run(fleet_backup_name="r3") == ["done"] * 3
+
+
+def test_a_new_machine_returns_to_its_own_first_backup_without_naming_it(cluster):
+    cluster.restored_at = 9
+    cluster.run()
+    cluster.restored_from = "the old machine"
+    cluster.backups = {name: ["r1", "r2", "r3"] for name in HOSTS}
+    assert cluster.run() == ["done"] * 3
 
 
 def test_members_without_a_common_backup_are_refused(cluster):
