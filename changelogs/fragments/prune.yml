@@ -11,5 +11,3 @@ removed_features:
   - The documentation fragment ``influxdb_folders``. Use ``influxdb_directories``.
   - The finding ids ``config-ifql``, ``config-set-twice``, ``password-in-names``, ``password-in-numbers`` and ``ssl-only``, which were
     no longer reported. Remove them from ``fleet_accept``, where they now cause the warning ``accept-unknown``.
-  - The internal modules ``fleet_package``, ``fleet_plan``, ``fleet_report`` and ``fleet_status``. Use the playbooks, with ``fleet_plan_only``
-    for a plan.

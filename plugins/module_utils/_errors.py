@@ -142,13 +142,15 @@ def _mount_point(path):
 
 def execute_operation(execute, params, check_mode):
     # type: (t.Callable[[dict[str, t.Any], bool], dict[str, t.Any]], dict[str, t.Any], bool) -> dict[str, t.Any]
-    """Return execute(params, check_mode). A full disk raises FleetError."""
+    """Return execute(params, check_mode). A full disk and a lack of root's rights raise FleetError."""
     try:
         return execute(params, check_mode)
     except EnvironmentError as error:
-        if not is_full(error):
-            raise
-        raise full_disk_error(error, params.values())
+        if is_full(error):
+            raise full_disk_error(error, params.values())
+        if error.errno in (errno.EACCES, errno.EPERM) and os.geteuid() != 0:
+            raise FleetError(str(error), remedy="run the task as root, with become: true")
+        raise
 
 
 def split_remedy(text):

@@ -93,16 +93,18 @@ EXAMPLES = r"""
 - name: Back up everything
   dbfleet.upgrade.influxdb_backup:
     kind: legacy
-    dest: /var/lib/dbfleet/backup/influxdb-1.3.9-1.4.3/influxd
+    dest: /srv/backup/before-1.4.3
     data_dir: /var/lib/influxdb/data
     databases: "{{ influxdb_seen.metadata.databases | map(attribute='name') | difference(['_internal']) }}"
     shards: "{{ influxdb_seen.shards }}"
+  become: true
 
 - name: Verify an existing backup
   dbfleet.upgrade.influxdb_backup:
     kind: portable
     dest: /srv/backup/2025
     verify_only: true
+  become: true
 """
 
 RETURN = r"""

@@ -69,8 +69,15 @@ EXAMPLES = r"""
 - name: Check the data before a restart
   dbfleet.upgrade.influxdb_data_check:
     backup_dir: /var/lib/dbfleet/backup/influxdb-1.8.10-1.12.4
+    username: "{{ admin_user | default(omit) }}"
+    password: "{{ admin_password | default(omit) }}"
+  become: true
   register: check
-  failed_when: check is failed or check.damage | length > 0
+
+- name: Stop if the data is damaged
+  ansible.builtin.fail:
+    msg: "{{ check.damage }}"
+  when: check.damage | length > 0
 """
 
 RETURN = r"""
@@ -162,8 +169,35 @@ progress:
   sample: {shards_done: 156, shards_total: 156, bytes_done: 125829120, bytes_total: 125829120}
 """
 
-from ..module_utils._errors import run_module
+import os
+
+from ..module_utils import _annotations as t  # noqa: F401
+from ..module_utils._errors import FleetError, run_module
+from ..module_utils._host.paths import os_path, path_text
+from ..module_utils._influxdb.snapshot.snapshot import directories
+from ..module_utils._influxdb.v2.api2 import connect
+from ..module_utils._influxdb.verify.memory import Statistics
 from ..module_utils._operations.influxdb_data_check import SPEC, execute
 
+
+def require_directories(dirs, open_shards):
+    # type: (dict[str, str], t.Optional[dict[str, int]]) -> None
+    """Refuse directories that are not the server's, in which the check would find no damage."""
+    for part in ("data", "wal"):
+        has_shards = any(os.path.isdir(os.path.join(dirs[part], os_path(shard))) for shard in open_shards or ())
+        if not os.path.isdir(dirs[part]) or (open_shards and not has_shards):
+            problem = "{0} is not a directory with the server's shards".format(path_text(dirs[part]))
+            raise FleetError(problem, remedy="correct {0}_dir".format(part))
+
+
+def check(params, check_mode):
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
+    open_shards = None
+    if not params["files_only"]:
+        open_shards = Statistics(connect(params)).open_shards()
+    require_directories(directories(params), open_shards)
+    return execute(params, check_mode)
+
+
 if __name__ == "__main__":
-    run_module(execute, **SPEC)
+    run_module(check, **SPEC)

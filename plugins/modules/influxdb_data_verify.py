@@ -39,6 +39,9 @@ EXAMPLES = r"""
 - name: Verify the data after an upgrade
   dbfleet.upgrade.influxdb_data_verify:
     backup_dir: /var/lib/dbfleet/backup/influxdb-1.8.10-1.12.4
+    username: "{{ admin_user | default(omit) }}"
+    password: "{{ admin_password | default(omit) }}"
+  become: true
   register: verified
 
 - name: Stop unless everything was compared and nothing differs
@@ -97,8 +100,21 @@ progress:
   type: dict
 """
 
-from ..module_utils._errors import run_module
+import os
+
+from ..module_utils import _annotations as t  # noqa: F401
+from ..module_utils._errors import FleetError, run_module
+from ..module_utils._host.paths import os_path, status
 from ..module_utils._operations.influxdb_data_verify import SPEC, execute
 
+
+def verify(params, check_mode):
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
+    if not status(os_path(params["backup_dir"]), True):
+        parent = os.path.dirname(params["backup_dir"])
+        raise FleetError(params["backup_dir"] + " does not exist", remedy="choose the upgrade's directory in " + parent)
+    return execute(params, check_mode)
+
+
 if __name__ == "__main__":
-    run_module(execute, **SPEC)
+    run_module(verify, **SPEC)

@@ -182,9 +182,15 @@ EXAMPLES = r"""
     run_id: before-1.12.4
     package: /var/tmp/influxdb_1.12.4_amd64.deb
     memory_limit: 8192
+    username: "{{ admin_user | default(omit) }}"
+    password: "{{ admin_password | default(omit) }}"
   become: true
   register: trial
-  failed_when: trial is failed or trial.problem | length > 0 or (trial.comparison.differences + trial.comparison.skipped) | length > 0
+
+- name: Stop unless everything was compared and nothing differs
+  ansible.builtin.assert:
+    that: not trial.problem and not trial.comparison.differences and not trial.comparison.skipped
+  when: not ansible_check_mode
 
 - name: End a trial that a canceled run has left, and remove its files
   dbfleet.upgrade.influxdb_trial:

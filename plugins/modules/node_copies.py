@@ -15,8 +15,8 @@ author:
   - dbfleet contributors (@dbfleet)
 description:
   - Copies files and directories with their owners and modes into a directory that only root can read, and reads every copy back.
-  - A complete backup is never overwritten, so a second run only verifies the copies, and fails if one is damaged. For a new
-    backup, use another O(dest).
+  - A complete backup is never overwritten, so a second run only verifies the copies, and fails if one is damaged or one of
+    O(paths) was not saved. For a new backup, use another O(dest).
   - Regular files are copied. A link in O(paths) is followed. Links below such a path, empty directories, sockets and pipes are not copied.
   - A file that changes while it is copied is not detected. Stop the service that writes to it first.
   - The copy of a file is at its full path below O(dest). The module does not restore files.
@@ -70,8 +70,33 @@ bytes:
   returned: when copies exist
 """
 
-from ..module_utils._errors import run_module
+import os
+
+from ..module_utils import _annotations as t  # noqa: F401
+from ..module_utils._errors import FleetError, run_module
+from ..module_utils._host import copies
 from ..module_utils._operations.node_copies import ARGUMENTS, execute
 
+
+def _has(manifest, path):
+    # type: (dict[str, t.Any], str) -> bool
+    """Return whether a backup has saved a path, or has nothing to save of it."""
+    if path in manifest["absent"] or not copies.regular_files(path, follow=True):
+        return True
+    inside = os.path.join(path, "")
+    return any(entry["path"] == path or entry["path"].startswith(inside) for entry in manifest["files"])
+
+
+def back_up(params, check_mode):
+    # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
+    manifest = copies.read(params["dest"])
+    if manifest:
+        missing = [path for path in params["paths"] if not _has(manifest, path)]
+        if missing:
+            problem = "{0} has an earlier backup, without {1}".format(params["dest"], ", ".join(missing))
+            raise FleetError(problem, remedy="use another dest")
+    return execute(params, check_mode)
+
+
 if __name__ == "__main__":
-    run_module(execute, ARGUMENTS)
+    run_module(back_up, ARGUMENTS)

@@ -226,7 +226,11 @@ class Sandbox(object):
         self.process = None  # type: t.Any
         self.address = ""
         self.log = os.path.join(self.directory, "log")
-        os.chown(self.directory, self._owner.uid, self._owner.gid)
+        try:
+            os.chown(self.directory, self._owner.uid, self._owner.gid)
+        except EnvironmentError:
+            files.remove_entry(self.directory)
+            raise
 
     def __enter__(self):
         # type: () -> Sandbox

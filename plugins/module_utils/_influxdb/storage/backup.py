@@ -18,6 +18,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import errno
 import gzip
 import io
 import json
@@ -32,7 +33,7 @@ from ..._errors import FleetError
 from ..._host.command import TIMED_OUT
 from ..._host.error_output import failure_text
 from ..._host.files import digest_of
-from ..._host.paths import os_path, path_text
+from ..._host.paths import os_path, path_text, unreadable
 from ..._host.store import native, replace, write_json
 from ..formats.meta_file import content_of, load, only_database, parse_metastore, shards_of
 from ..formats.protobuf import BYTES, encode, fields, last_values
@@ -385,6 +386,8 @@ def _listed(dest):
     try:
         return os.listdir(dest)
     except OSError as error:
+        if error.errno == errno.EACCES:  # which says nothing about the backup
+            raise unreadable(dest, error)
         raise broken(dest, "it cannot be read ({0})".format(error.strerror))
 
 

@@ -8,6 +8,7 @@ __metaclass__ = type
 
 import errno
 import json
+import os
 import subprocess
 import sys
 
@@ -152,3 +153,14 @@ def test_an_operation_names_the_disk_that_is_full(error, message):
         execute_operation(
             execute, {"state_dir": "/sys/dbfleet", "config": "/", "service": "influxdb", "period": 1}, False
         )
+
+
+@pytest.mark.parametrize(("uid", "raised"), [(1000, FleetError), (0, OSError)])
+def test_only_an_ordinary_user_is_told_to_become_root(monkeypatch, uid, raised):
+    def execute(_params, _check_mode):
+        raise OSError(errno.EACCES, "Permission denied", "/var/lib/dbfleet")
+
+    monkeypatch.setattr(os, "geteuid", lambda: uid)
+    with pytest.raises(raised, match="/var/lib/dbfleet") as caught:
+        execute_operation(execute, {}, False)
+    assert ("become: true" in str(caught.value)) == bool(uid)
