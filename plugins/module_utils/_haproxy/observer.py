@@ -14,7 +14,7 @@ import re
 
 from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, problem_of
-from .._host import procfs, restart, staleness
+from .._host import procfs, restart
 from .._http.ready import Probe
 from .._service import listeners, rule
 from .._service.observer import Observer
@@ -119,7 +119,7 @@ class HaproxyObserver(Observer):
     def pending_differences(self, now):
         # type: (dict[str, t.Any]) -> list[rule.Difference]
         """Return the TCP ports that would open, close or get other addresses, as far as the text settles that."""
-        if "listeners" not in now or not staleness.changed_files(self.config_files(), self.processes[-1]["pid"]):
+        if "listeners" not in now or not self.changed_since_start(self.config_files()):
             return []
         sections = self._sections()
         differences = []

@@ -8,7 +8,7 @@ change.json                        its entry of open, from just before the stop 
 restart/PRODUCT/                   the baselines and snapshots, as in the backup directory of an upgrade
 restart/PRODUCT/swap/before.json   exists once the server has been stopped
 restart/PRODUCT-swap.json          the steps and outages, as in swap.json
-restart/PRODUCT-note.json          the controller's note on fleet_restart_all and the hook
+restart/PRODUCT-note.json          the controller's note on fleet_restart_all, the hook and what the restart applies
 """
 
 from __future__ import absolute_import, division, print_function

@@ -64,6 +64,7 @@ ARGUMENTS = {
     "restarted": {"type": "bool", "default": False},  # without a swap; a missing baseline is then an objection
     "mixed_versions": {"type": "bool", "default": False},  # a failed read of a peer's shards is then only unchecked
     "has_peers": {"type": "bool", "default": False},  # for the state pending
+    "sightings": {"type": "dict", "default": {}},  # for the state pending: that result of an earlier restart
     "was_edited": {"type": "bool", "default": False},  # for the state recorded: the restart is to apply edits
     "timeout": {"type": "int", "default": 30},
     "backup_dir": {"type": "path"},

@@ -35,21 +35,36 @@ def pending(observer_class, params, _check_mode):
     if not observer.processes:
         raise FleetError("No process of {0} was found".format(params["program"]), remedy="start it with its service")
     errors = list(now["errors"])
-    differences = []  # type: list[rule.Difference]
-    try:
-        differences = observer.pending_differences(now)
-    except FleetError as error:
-        errors.append(problem_of(error))
+
+    def attempt(inspect, fallback):
+        # type: (t.Callable[[], t.Any], t.Any) -> t.Any
+        """Return a result, or else note the error, so that the other inspections still count."""
+        try:
+            return inspect()
+        except FleetError as error:
+            if problem_of(error) not in errors:
+                errors.append(problem_of(error))
+            return fallback
+
+    differences = attempt(lambda: observer.pending_differences(now), [])
+    files = observer.files_read_at_start() + _unit_files(observer)
+    pids = [process["pid"] for process in observer.processes]
+    changed = attempt(lambda: observer.changed_since_start(files), [])
+    replaced = attempt(lambda: staleness.replaced_files(pids), [])
+    earlier_sightings = params.get("sightings") or {}
+    sightings = attempt(lambda: staleness.new_sightings(files, pids, earlier_sightings), earlier_sightings)
+
     findings = _findings(differences, params["has_peers"])
     if errors:
         remedy = "fix the cause and run again, or add {0} to fleet_accept".format(rule.UNOBSERVED)
         findings.append(unknown(rule.UNOBSERVED, "what a restart would change", "; ".join(errors), remedy, subjects=[]))
     return {
         "changed": False,
-        "reasons": _reasons(observer, differences),
+        "reasons": _reasons(differences, changed, replaced),
         "findings": findings,
         "announced": [{"kind": difference.kind, "name": difference.name} for difference in differences],
         "is_complete": not errors,
+        "sightings": sightings,
     }
 
 
@@ -59,18 +74,14 @@ def test_start(observer_class, params, _check_mode):
     return {"changed": False, "problem": observer_class(params, {}).test_start()}
 
 
-def _reasons(observer, differences):
-    # type: (Observer, list[rule.Difference]) -> list[str]
+def _reasons(differences, changed, replaced):
+    # type: (list[rule.Difference], list[str], list[str]) -> list[str]
     reasons = []
     settings = [difference for difference in differences if difference.kind in ("settings", "administrators")]
     if settings:
         reasons.append("Not in force: " + _listed(settings))
-    # A reload replaces some processes, and those have read the files again.
-    newest = observer.processes[-1]["pid"]
-    changed = staleness.changed_files(observer.files_read_at_start() + _unit_files(observer), newest)
     if changed:
         reasons.append("Changed since the start: " + name_list(changed, LISTED))
-    replaced = staleness.replaced_files([process["pid"] for process in observer.processes])
     if replaced:
         reasons.append("Replaced since the start: " + name_list(replaced, LISTED))
     return reasons

@@ -17,7 +17,7 @@ from ansible.module_utils.common.text.converters import to_bytes
 
 from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, problem_of
-from .._host import procfs, service_info
+from .._host import procfs, service_info, staleness
 from .._http.connection import USER_AGENT
 from .._http.ready import Probe
 from .._runtime.current import runtime
@@ -131,6 +131,12 @@ class Observer(object):
         # type: () -> list[str]
         """Return the files whose edits pending_differences() may miss. Call that first."""
         return self.config_files()
+
+    def changed_since_start(self, paths):
+        # type: (t.Sequence[str]) -> list[str]
+        """Return those files that the running server may not have read. Raises FleetError."""
+        # A reload replaces some processes, and those have read the files again.
+        return staleness.changed_files(paths, self.processes[-1]["pid"], self.params.get("sightings"))
 
     def test_start(self):
         # type: () -> str

@@ -156,7 +156,13 @@ class Restart(object):
         if self._request["again"] or not os.path.exists(self._marker) or not service.running:
             return False
         process = self._control.server_process(service)
-        return not process or not staleness.replaced_files([process.pid])
+        if not process:
+            return False
+        try:
+            return not staleness.replaced_files([process.pid])
+        except FleetError as error:
+            self._journal.note("the server is restarted once more, because it may be stale: " + error.problem)
+            return False
 
     def _stop(self):
         # type: () -> None

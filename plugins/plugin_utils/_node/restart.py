@@ -11,6 +11,7 @@ compares with the same baseline. module_utils/_host/restart_record.py lists the 
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
 from ...module_utils._errors import FleetError
@@ -32,6 +33,8 @@ from .product import role_record
 PHASES = ["baseline", "restart", "verify"]
 HOOK = "while_stopped"
 KEPT_REQUESTS = 20
+_NOTED = ("requests", "hook", "sightings")
+"""The keys of fleet_restart that later runs read from the node."""
 
 
 def refuse(installation: str) -> FleetError:
@@ -60,13 +63,15 @@ def is_unfinished(fleet: Fleet) -> bool:
     return False
 
 
-def decide(fleet: Fleet, pending: Facts) -> bool:
+def decide(fleet: Fleet, inspect: Callable[..., Facts] | None) -> bool:
     """Return whether the node is to be restarted, and add the findings against that.
 
-    pending: the result of node_service for that state, or {} if the server does not respond.
+    inspect(**options) calls node_service for the state pending. It is None if the server does not respond.
     """
     service = role_record(fleet.variables)["service"]
     note = _read_note(fleet)
+    sightings = note.get("sightings", {})
+    pending = inspect(sightings=sightings) if inspect else {}
     reasons = [*pending.get("reasons", ()), *_unit_reasons(service)]
     findings = pending.get("findings", [])
     fleet.restart = {
@@ -76,6 +81,7 @@ def decide(fleet: Fleet, pending: Facts) -> bool:
         "hides_data": any(entry["id"] == DATA_HIDDEN for entry in findings),
         "requests": note.get("requests", []),
         "hook": note.get("hook", ""),
+        "sightings": pending.get("sightings", sightings),
     }
     reasons += _requested_reasons(fleet)
     fleet.node = {**fleet.node, "restart_reasons": reasons}
@@ -157,7 +163,8 @@ def _read_note(fleet: Fleet) -> Facts:
 
 
 def _write_note(fleet: Fleet) -> None:
-    fleet.host.write_json(_note_path(fleet), {"requests": fleet.restart["requests"], "hook": fleet.restart["hook"]})
+    note = {key: value for key, value in fleet.restart.items() if key in _NOTED}
+    fleet.host.write_json(_note_path(fleet), note)
 
 
 # The phases

@@ -111,6 +111,7 @@ class Restart(TypedDict, total=False):
     requests: list[str]  # the values of fleet_restart_all that the node has had its restart for
     hook: str  # due, done, or "" if its latest restart had none
     hook_error: str
+    sightings: Facts  # see module_utils/_host/staleness.py
 
 
 class HealthOptions(TypedDict, total=False):
@@ -187,6 +188,7 @@ class Service(ModuleResult, total=False):
     change_subjects: list[str]
     reasons: list[str]  # for a restart
     is_complete: bool  # nothing was left out of those
+    sightings: Facts  # of the files whose change time is in the future
     problem: str  # of a test start
 
 

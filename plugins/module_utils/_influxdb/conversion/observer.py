@@ -18,7 +18,6 @@ __metaclass__ = type
 from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
 from ..._evidence import not_checked
-from ..._host import staleness
 from ..._runtime.current import runtime
 from ..._service import listeners, rule
 from ..._service.observer import CONFIGURED, Observer, digest
@@ -146,7 +145,7 @@ class Influxdb2Observer(Observer):
         self._read_at_start += [configured.get("tls-cert", ""), configured.get("tls-key", "")]
         # Early versions do not report their settings. Unless the file has changed, the observation has them.
         reported = now.get("settings", {})
-        if staleness.changed_files(self._read_at_start, self.processes[0]["pid"]):
+        if self.changed_since_start(self._read_at_start):
             api = Api2(dict(self.params, bolt_path=self._bolt_path))
             reported = api.get("/api/v2/config").get("config", {})
         return next_start.differences(now, reported, configured, environment["PWD"])

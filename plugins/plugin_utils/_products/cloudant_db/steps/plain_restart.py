@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from .....module_utils._errors import FleetError
 from ...._node import restart
 from ...._records import Facts
@@ -25,10 +27,8 @@ def check_restart(db: CloudantDb) -> None:
     fleet = db.fleet
     if db.node["resume"] and not restart.is_unfinished(fleet):  # the engine refuses it
         return
-    pending: Facts = {}
-    if _is_running(db):
-        pending = _ask(db, "pending", target={"version": db.node["running"]}, has_peers=db.has_peers)
-    if not restart.decide(fleet, pending):
+    inspect = partial(_ask, db, "pending", target={"version": db.node["running"]}, has_peers=db.has_peers)
+    if not restart.decide(fleet, inspect if _is_running(db) else None):
         return
     restart.add_start_problem(fleet, _start_problem(db))
     if _is_running(db) and not db.node["resume"]:

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import posixpath
+from functools import partial
 
 from .....module_utils._errors import FleetError
 from ...._node import restart
@@ -22,10 +23,8 @@ OUT_OF_SERVICE = " The balancer stays out of service, with keepalived stopped."
 def check_restart(lb: Balancer) -> None:
     """Decide whether the balancer is restarted, and check that it can start and that a peer can take over if so."""
     fleet = lb.fleet
-    pending: Facts = {}
-    if lb.node["service"]["active"]:
-        pending = lb.host.call(NODE_SERVICE, state="pending", **lb.service_options)
-    if not restart.decide(fleet, pending):
+    inspect = partial(lb.host.call, NODE_SERVICE, state="pending", **lb.service_options)
+    if not restart.decide(fleet, inspect if lb.node["service"]["active"] else None):
         return
     restart.add_start_problem(fleet, lb.node["config_error"])
     if lb.states:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import posixpath
 from collections.abc import Callable
+from functools import partial
 
 from .....module_utils._evidence import DATA_HIDDEN
 from ...._node import outage, restart
@@ -50,10 +51,8 @@ def check_server(db: InfluxDB, health_findings: list[Finding], check_data: Calla
     is_resumed = restart.is_unfinished(fleet)
     if is_resumed and not db.node["service"]["active"]:
         fleet.findings = [entry for entry in health_findings if not entry["id"].startswith(STOPPED_SERVER)]
-    pending: Facts = {}
-    if db.node["server"] and db.node["service"]["active"]:
-        pending = _with_hidden_data(db, _ask(db, "pending"))
-    if not restart.decide(fleet, pending) or not db.node["settings"]:
+    responds = db.node["server"] and db.node["service"]["active"]
+    if not restart.decide(fleet, partial(_inspect_pending, db) if responds else None) or not db.node["settings"]:
         return
     restart.add_start_problem(fleet, _start_problem(db))
     has_error = any(entry["severity"] == "error" for entry in fleet.findings)
@@ -62,9 +61,13 @@ def check_server(db: InfluxDB, health_findings: list[Finding], check_data: Calla
         fleet.findings = [entry for entry in fleet.findings if entry["id"] != "estimate"]  # that of an upgrade
 
 
-def _ask(db: InfluxDB, state: str) -> Facts:
-    options = {**db.service_names, **db.local_options, "token": db.data_options.get("token")}
-    return db.host.call(NODE_SERVICE, state=state, product=db.observer, **options)
+def _ask(db: InfluxDB, state: str, **options: object) -> Facts:
+    server = {**db.service_names, **db.local_options, "token": db.data_options.get("token")}
+    return db.host.call(NODE_SERVICE, state=state, product=db.observer, **server, **options)
+
+
+def _inspect_pending(db: InfluxDB, **options: object) -> Facts:
+    return _with_hidden_data(db, _ask(db, "pending", **options))
 
 
 def _with_hidden_data(db: InfluxDB, pending: Facts) -> Facts:

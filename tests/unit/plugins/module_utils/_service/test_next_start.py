@@ -6,6 +6,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import errno
+import json
 import os
 import shutil
 import subprocess
@@ -28,6 +30,13 @@ class Server(object):
         self.config = os.path.join(directory, "conf")
         shutil.copy("/bin/sleep", self.program)
         self.edit()
+        self.start()
+
+    def stop(self):
+        self.process.kill()
+        self.process.wait()
+
+    def start(self):
         time.sleep(0.05)
         self.process = subprocess.Popen([self.program, "60"])
         time.sleep(0.1)
@@ -37,7 +46,7 @@ class Server(object):
             stream.write("a = 1")
         os.utime(self.config, (1, 1))  # as a copy that keeps its time
 
-    def pending(self, differences=(), has_peers=False):
+    def pending(self, differences=(), has_peers=False, sightings=None):
         pid = self.process.pid
 
         class Fixed(Observer):
@@ -54,7 +63,8 @@ class Server(object):
                     raise differences
                 return list(differences)
 
-        return next_start.pending(Fixed, {"config": self.config, "has_peers": has_peers}, False)
+        params = {"config": self.config, "has_peers": has_peers, "sightings": sightings}
+        return next_start.pending(Fixed, params, False)
 
 
 @pytest.fixture
@@ -62,8 +72,7 @@ def server(tmp_path_factory, monkeypatch):
     monkeypatch.setattr(next_start.staleness, "TEMPORARY", ("/memfd:",))  # the test's own directory is temporary
     running = Server(str(tmp_path_factory.mktemp("server")))
     yield running
-    running.process.kill()
-    running.process.wait()
+    running.stop()
 
 
 def test_an_unchanged_server_needs_no_restart(server):
@@ -105,6 +114,39 @@ def test_only_a_harmful_difference_is_refused(server, difference, has_peers, ids
 def test_settings_that_cannot_be_compared_are_no_pass(server):
     result = server.pending(FleetError("no answer"))
     assert ([finding["id"] for finding in result["findings"]], result["is_complete"]) == (["service-unchecked"], False)
+
+
+def test_unreadable_libraries_are_no_pass(server, monkeypatch):
+    def deny(_pid, _name, _reader):
+        raise OSError(errno.EACCES, "Permission denied")
+
+    monkeypatch.setattr(next_start.staleness.procfs, "inspect", deny)
+    server.edit()
+    result = server.pending()
+    assert [finding["id"] for finding in result["findings"]] == ["service-unchecked"]
+    assert (result["reasons"], result["is_complete"]) == (["Changed since the start: " + server.config], False)
+
+
+def test_a_file_without_a_readable_change_time_is_no_pass(server):
+    os.remove(server.config)
+    os.symlink(server.config, server.config)
+    assert not server.pending()["is_complete"]
+
+
+def test_a_file_from_the_future_is_a_reason_for_one_restart(server, monkeypatch):
+    clock = time.time
+    monkeypatch.setattr(time, "time", lambda: clock() - 3600)
+    reasons = ["Changed since the start: " + server.config]
+    first = json.loads(json.dumps(server.pending()))
+    assert first["reasons"] == reasons
+    assert server.pending(sightings=first["sightings"])["reasons"] == reasons  # the run ended before the stop
+
+    server.stop()
+    server.start()
+    second = server.pending(sightings=first["sightings"])
+    assert (second["reasons"], second["sightings"]) == ([], first["sightings"])
+    server.edit()
+    assert server.pending(sightings=first["sightings"])["reasons"] == reasons
 
 
 def test_the_addresses_and_certificates_of_haproxy():

@@ -41,25 +41,33 @@ def server(note=None, request="", direction="restart", installed="1.8.10", state
     return fleet, modules
 
 
+def pending(**result):
+    return lambda **_options: result
+
+
+def written_note(modules):
+    return json.loads(modules.arguments("node_note")[-1]["content"])
+
+
 def ids(fleet):
     return [entry["id"] for entry in fleet.findings]
 
 
 def test_a_server_without_a_reason_gets_neither_a_restart_nor_its_findings():
     fleet, _modules = server(fleet_hook_files=HOOK)
-    assert not restart.decide(fleet, {"reasons": [], "findings": [EXPOSES], "is_complete": True})
+    assert not restart.decide(fleet, pending(reasons=[], findings=[EXPOSES], is_complete=True))
     assert fleet.is_at_target("1.8.10")
     assert ids(fleet) == []
 
 
 def test_a_request_restarts_a_server_once():
     fleet, modules = server({"requests": ["june"]}, "july")
-    assert restart.decide(fleet, {"findings": [EXPOSES]})
+    assert restart.decide(fleet, pending(findings=[EXPOSES]))
     assert ids(fleet) == ["access-anonymous"]
     restart.finish(fleet)
-    note = json.loads(modules.arguments("node_note")[0]["content"])
+    note = written_note(modules)
     assert modules.arguments("node_swap")[0]["state"] == "cleared"
-    assert [restart.decide(server(note, name)[0], {}) for name in ("june", "july", "august")] == [False, False, True]
+    assert [restart.decide(server(note, name)[0], None) for name in ("june", "july", "august")] == [False, False, True]
 
 
 @pytest.mark.parametrize("value", [True, "yes", "1"])
@@ -70,7 +78,7 @@ def test_a_request_needs_a_name(value):
 
 def test_a_hook_that_has_failed_is_repeated():
     fleet, _modules = server({"hook": "due"}, fleet_hook_files=HOOK)
-    assert restart.decide(fleet, {})
+    assert restart.decide(fleet, None)
 
 
 @pytest.mark.parametrize(
@@ -78,7 +86,7 @@ def test_a_hook_that_has_failed_is_repeated():
 )
 def test_a_resumed_restart_does_not_repeat_a_hook_that_has_succeeded(hook, is_open, runs):
     fleet, _modules = server({"hook": hook}, "july", state={"open": OPEN if is_open else {}}, fleet_hook_files=HOOK)
-    restart.decide(fleet, {})
+    restart.decide(fleet, None)
     restart.begin(fleet)
     assert fleet.runs_stop_hook == runs
 
@@ -86,7 +94,7 @@ def test_a_resumed_restart_does_not_repeat_a_hook_that_has_succeeded(hook, is_op
 def test_a_version_that_the_hook_has_changed_refuses_the_next_run_too():
     fleet, _modules = server(installed="1.12.4", state={"open": OPEN})
     fleet.node = {"version": "1.12.4"}
-    assert restart.decide(fleet, {})
+    assert restart.decide(fleet, None)
     assert ids(fleet) == ["version-changed"]
 
 
@@ -139,3 +147,13 @@ def test_haproxy_must_have_the_servers_of_its_edited_configuration():
     expected = records.servers_after_restart(before, ["db/a", "db/c", "db/d", "other/e"])
     now = {"error": "", "servers": ["db/a", "db/c", "db/d", "other/e"], "up": ["db/a"]}
     assert peers.server_differences(expected, now) == ["db/d is not up"]
+
+
+def test_the_next_run_gets_the_sightings_of_a_restart():
+    sightings = {"/etc/a.conf": {"changed_at": 9e9, "running": [[7, 1]]}}
+    fleet, modules = server()
+    restart.decide(fleet, pending(reasons=["Changed"], sightings=sightings))
+    restart.begin(fleet)
+    calls = []
+    restart.decide(server(written_note(modules))[0], lambda **options: calls.append(options) or {})
+    assert calls == [{"sightings": sightings}]
