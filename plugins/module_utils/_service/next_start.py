@@ -23,6 +23,8 @@ from .observer import Observer  # noqa: F401
 
 LISTED = 5
 _LOCATES_DATA = re.compile(r"\[(meta|data)\] (wal-)?dir$|(bolt|sqlite|engine)-path$|store$|\[couchdb\] database_dir$")
+_LOCATES_METADATA = re.compile(r"\[meta\] dir$|bolt-path$|store$|\[couchdb\] database_dir$")
+"""Those of _LOCATES_DATA whose files also define the users and the background work."""
 _CONNECTS_PEERS = re.compile(r"vm\.args -(s?name|setcookie|proto_dist)$")
 _ERLANG_NAME = re.compile(r"vm\.args -s?name$")
 
@@ -54,13 +56,17 @@ def pending(observer_class, params, _check_mode):
     earlier_sightings = params.get("sightings") or {}
     sightings = attempt(lambda: staleness.new_sightings(files, pids, earlier_sightings), earlier_sightings)
 
+    reasons = _reasons(differences, changed, replaced)
     findings = _findings(differences, params["has_peers"])
+    if _hides_metadata(differences, params["has_peers"]):
+        findings += _job_findings(now)
+        differences = differences + observer.stored_with_data(now)
     if errors:
         remedy = "fix the cause and run again, or add {0} to fleet_accept".format(rule.UNOBSERVED)
         findings.append(unknown(rule.UNOBSERVED, "what a restart would change", "; ".join(errors), remedy, subjects=[]))
     return {
         "changed": False,
-        "reasons": _reasons(differences, changed, replaced),
+        "reasons": reasons,
         "findings": findings,
         "announced": [{"kind": difference.kind, "name": difference.name} for difference in differences],
         "is_complete": not errors,
@@ -119,6 +125,25 @@ def _findings(differences, has_peers):
     if hiding:
         findings.append(_blocker(DATA_HIDDEN, "The server would no longer serve its data", hiding, "undo that"))
     return findings
+
+
+def _hides_metadata(differences, has_peers):
+    # type: (list[rule.Difference], bool) -> bool
+    if has_peers:  # they have it too
+        return False
+    names = [difference.name for difference in differences if difference.kind == "settings"]
+    return any(_LOCATES_METADATA.match(name) or _ERLANG_NAME.match(name) for name in names)
+
+
+def _job_findings(now):
+    # type: (dict[str, t.Any]) -> list[dict[str, t.Any]]
+    """Return the blocker for the background work that stops with its metadata. data-hidden does not accept that."""
+    jobs = sorted(now.get("jobs", {}).items())
+    stopped = [rule.Difference("jobs", name, state, None) for name, state in jobs if state == rule.RUNS]
+    if not stopped:
+        return []
+    problem = "Unless you have copied its metadata to the new place, background work stops"
+    return [_blocker("jobs-stopped", problem, stopped, "undo the setting")]
 
 
 def _is_harmful(difference):

@@ -127,6 +127,11 @@ class Observer(object):
         """Return how the next start of the same version would differ, given the current observation."""
         return []
 
+    def stored_with_data(self, now):
+        # type: (dict[str, t.Any]) -> list[rule.Difference]
+        """Return the items that are part of the data, and so disappear if the server gets other directories."""
+        return []
+
     def files_read_at_start(self):
         # type: () -> list[str]
         """Return the files whose edits pending_differences() may miss. Call that first."""

@@ -64,7 +64,8 @@ from .._versions import is_ahead
 
 STATE_DIR = "/var/lib/dbfleet"
 CLIENTS_PERIOD = 604800
-FOLLOW_FROM_HIDDEN_DATA = ("data-missing", "answers-differ", "jobs-stopped", "service-changed")
+SAME_HARM_AS_HIDDEN_DATA = ("data-missing", "answers-differ")
+"""The ids under which the verification reports that the server no longer serves its data."""
 
 
 def new_run_id(now: datetime) -> str:
@@ -292,7 +293,7 @@ class Fleet(Scope):
         """The ids of the blockers that are accepted on this node."""
         accepted = [id_ for id_ in ids_for(self.accept_entries, [self.host.name]) if id_ not in self.withheld]
         if DATA_HIDDEN in accepted and self.restart.get("hides_data"):
-            accepted += FOLLOW_FROM_HIDDEN_DATA
+            accepted += SAME_HARM_AS_HIDDEN_DATA
         return accepted
 
     @property

@@ -33,7 +33,7 @@ from .product import role_record
 PHASES = ["baseline", "restart", "verify"]
 HOOK = "while_stopped"
 KEPT_REQUESTS = 20
-_NOTED = ("requests", "hook", "sightings")
+_NOTED = ("requests", "hook", "sightings", "hides_data")
 """The keys of fleet_restart that later runs read from the node."""
 
 
@@ -74,11 +74,14 @@ def decide(fleet: Fleet, inspect: Callable[..., Facts] | None) -> bool:
     pending = inspect(sightings=sightings) if inspect else {}
     reasons = [*pending.get("reasons", ()), *_unit_reasons(service)]
     findings = pending.get("findings", [])
+    hides_data = any(entry["id"] == DATA_HIDDEN for entry in findings)
+    if is_unfinished(fleet) and note.get("hides_data"):  # the server may already use the other directories
+        hides_data = True
     fleet.restart = {
         "is_unfinished": is_unfinished(fleet),
         "is_stale": bool(reasons),
         "announced": pending.get("announced", []),
-        "hides_data": any(entry["id"] == DATA_HIDDEN for entry in findings),
+        "hides_data": hides_data,
         "requests": note.get("requests", []),
         "hook": note.get("hook", ""),
         "sightings": pending.get("sightings", sightings),

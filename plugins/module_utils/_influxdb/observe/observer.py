@@ -279,6 +279,11 @@ class InfluxdbObserver(Observer):
         self._next = settings.read(program, self.params["config"], self._next_environment(), account)["settings"]
         return pending.differences_of_v1(now, self._next)
 
+    def stored_with_data(self, now):
+        # type: (dict[str, t.Any]) -> list[rule.Difference]
+        stored = {"administrators": now.get("administrators", {}), "settings": _write_limits(now.get("settings", {}))}
+        return rule.differences(stored, {kind: {} for kind in stored})
+
     def files_read_at_start(self):
         # type: () -> list[str]
         paths = self.config_files()

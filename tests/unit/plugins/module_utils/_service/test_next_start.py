@@ -46,7 +46,7 @@ class Server(object):
             stream.write("a = 1")
         os.utime(self.config, (1, 1))  # as a copy that keeps its time
 
-    def pending(self, differences=(), has_peers=False, sightings=None):
+    def pending(self, differences=(), has_peers=False, sightings=None, **observed):
         pid = self.process.pid
 
         class Fixed(Observer):
@@ -56,7 +56,7 @@ class Server(object):
                 self.processes = [{"pid": pid}]
 
             def observe(self):
-                return {"errors": []}
+                return dict(observed, errors=[])
 
             def pending_differences(self, now):
                 if isinstance(differences, FleetError):
@@ -109,6 +109,14 @@ def test_only_a_harmful_difference_is_refused(server, difference, has_peers, ids
     assert [finding["id"] for finding in result["findings"]] == ids
     assert result["announced"] == [{"kind": difference[0], "name": difference[1]}]
     assert bool(result["reasons"]) == (difference[0] == "settings")
+
+
+@pytest.mark.parametrize(
+    ("setting", "ids"), [("[meta] dir", ["data-hidden", "jobs-stopped"]), ("[data] dir", ["data-hidden"])]
+)
+def test_jobs_that_stop_with_their_metadata_need_their_own_decision(server, setting, ids):
+    result = server.pending([Difference("settings", setting, "/a", "/b")], jobs={"continuous query hourly": "runs"})
+    assert [finding["id"] for finding in result["findings"]] == ids
 
 
 def test_settings_that_cannot_be_compared_are_no_pass(server):
