@@ -25,6 +25,7 @@ from ._host.run_state import disk, refuse_during_restore, state, wait_for_swap
 from ._host.service_info import belongs, init_system, service
 from ._owners import survey
 from ._packages.archive import installation
+from ._packages.builds import host_distribution
 from ._packages.installed import architecture, of_image, package, unprotected_conffiles
 from ._runtime.current import runtime
 
@@ -201,6 +202,7 @@ def machine(init, run, now):
     return {
         "hostname": platform.node(),
         "arch": architecture(run),
+        "distribution": host_distribution(),
         "init": init,
         "python": platform.python_version(),
         "time": round(now, 3),

@@ -25,28 +25,6 @@ RPM_CARET = 1
 RPM_LETTERS = 2
 RPM_NUMBER = 3
 
-CODE_NAME = re.compile(r"~[a-z]+\Z")
-DISTRIBUTION = re.compile(r"~[a-z]+\Z|(?<![a-z])(?:el|fc|amzn|deb|bpo)[0-9]+")
-"""As in 3.5.2~bookworm, 3.5.2-1.el9 and 2.6.12-1+deb12u3."""
-
-
-def replaces(offered, installed, manager):
-    # type: (str, str, str) -> bool
-    """Return whether an upgrade installs one build of a version over another.
-
-    An older revision is not installed, because that would undo a security update. But the builds for two distributions
-    have no order: bookworm follows bullseye, and sorts before it.
-    """
-    if is_newer(offered, installed, manager):
-        return True
-    offered_for = DISTRIBUTION.findall(offered)
-    installed_for = DISTRIBUTION.findall(installed)
-    if offered_for == installed_for:
-        return False
-    if offered_for and installed_for:
-        return True
-    return CODE_NAME.sub("", offered) == installed
-
 
 def is_newer(first, second, manager):
     # type: (str, str, str) -> bool

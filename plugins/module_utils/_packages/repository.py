@@ -14,7 +14,8 @@ import tempfile
 from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from . import signing_keys, staging
-from .order import replaces, without_epoch
+from .builds import host_distribution, replaces
+from .order import without_epoch
 
 
 def has_newer_revision(wanted, packages):
@@ -32,7 +33,7 @@ def has_newer_revision(wanted, packages):
         return False
     manager = "rpm" if packages.ending == ".rpm" else "dpkg"
     # dnf's list has no epochs.
-    return replaces(without_epoch(available_version), without_epoch(installed_version), manager)
+    return replaces(without_epoch(available_version), without_epoch(installed_version), manager, host_distribution())
 
 
 def describe_candidate(wanted, packages):

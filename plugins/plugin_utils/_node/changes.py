@@ -16,7 +16,7 @@ import json
 import re
 from typing import Any, Literal
 
-from ...module_utils._packages.order import replaces
+from ...module_utils._packages.builds import replaces
 from ...module_utils._release import revision_tag
 from .._records import Facts
 from .._records.change import LatestUpgrade, Swap
@@ -83,7 +83,8 @@ def _changes_only_revision(node: Facts, candidate: PackageInfo) -> bool:
     if manager not in ("dpkg", "rpm") or candidate.get("manager", manager) != manager:
         return False
     is_same_version = same(installed, available) and same(node["version"], available)
-    return is_same_version and replaces(available, installed, manager)
+    host = node.get("machine", {}).get("distribution", [])
+    return is_same_version and replaces(available, installed, manager, host)
 
 
 def _is_revision_change(change_id: str) -> bool:

@@ -30,7 +30,8 @@ argument_specs:
           - For a mixed fleet, a dictionary with one of these forms under each of C(deb) and C(rpm), or under each architecture, such as C(amd64)
             and C(arm64). Either dictionary can be inside the other.
           - A newer package revision of the running version, such as C(1.12.4-2) after C(1.12.4-1), is installed like any other upgrade.
-            So is a build for another distribution, such as C(3.5.2~bookworm) after C(3.5.2~bullseye).
+            So is a build for a later release of the distribution, such as C(3.5.2~bookworm) after C(3.5.2~bullseye).
+            If two releases have no known order, the build for the host's own release counts as the later one.
             This does not apply to InfluxDB 0.7 and 0.8, Cloudant Local or archives.
           - If you have pointed a symbolic link of an rpm, such as C(/opt/couchdb/data), elsewhere, a crash during the installation can reset the link.
             Run the playbook C(recover) to restore it.

@@ -55,7 +55,13 @@ def test_only_a_newer_package_of_the_version_counts(offered, is_update):
     ("present", "offered", "is_update"),
     [
         ("1.4.3~bullseye", "1.4.3~bookworm", True),
-        ("1.4.3~bookworm", "1.4.3~bullseye", True),
+        ("1.4.3~bookworm", "1.4.3~bullseye", False),
+        ("1.4.3-1+deb12u1", "1.4.3-1+deb11u3", False),
+        ("1.4.3-1+deb12u1", "1.4.3-2~bpo11+1", False),
+        ("1.4.3-1~bpo11+1", "1.4.3-1+deb12u1", True),
+        ("1.4.3-1.el9", "1.4.3-2.el8", False),
+        ("1.4.3-1.el9", "1.4.3-1.el10", True),
+        ("1.4.3~jammy", "1.4.3~bookworm", False),
         ("1.4.3-2~bullseye", "1.4.3-1~bookworm", True),
         ("1.4.3", "1.4.3~bookworm", True),
         ("1.4.3-2.el8", "1.4.3-1.el9", True),
@@ -67,6 +73,21 @@ def test_only_a_newer_package_of_the_version_counts(offered, is_update):
 )
 def test_a_build_for_another_distribution_counts(present, offered, is_update):
     assert bool(changes.revision(installed(present), {"package_version": offered})) == is_update
+
+
+@pytest.mark.parametrize(
+    ("present", "offered", "host", "is_update"),
+    [
+        ("1.4.3~jammy", "1.4.3~bookworm", ["bookworm", "deb12"], True),
+        ("1.4.3~bookworm", "1.4.3~jammy", ["bookworm", "deb12"], False),
+        ("1.4.3~trixie", "1.4.3~duke", ["duke", "deb15"], True),
+        ("1.4.3~duke", "1.4.3~trixie", ["duke", "deb15"], False),
+        ("1.4.3~bookworm", "1.4.3~bullseye", ["bullseye", "deb11"], False),
+    ],
+)
+def test_the_host_decides_between_releases_without_an_order(present, offered, host, is_update):
+    record = {**installed(present), "machine": {"distribution": host}}
+    assert bool(changes.revision(record, {"package_version": offered})) == is_update
 
 
 def test_it_is_planned_as_an_upgrade_with_a_backup_of_its_own():
