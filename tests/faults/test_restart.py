@@ -128,7 +128,7 @@ def test_a_couchdb_member_whose_controller_was_killed_returns_with_the_same_comm
     three = couchdb(fleet, 3)
     write_ini(three, "db2", "[couchdb]\\nmax_dbs_open = 777")
     with three.load() as load:
-        kill_at(begin_restart(three), after(step("cloudant_db.restart_server", "db2")))
+        kill_at(begin_restart(three), after(step("fleet.restart_server", "db2")))
         assert three.up() == ["ok", "maintenance_mode", "ok"]
         before = pids(three, "couchdb")
         recovery = three.run(playbook="recover", fleet_hosts="db2")

@@ -94,6 +94,8 @@ FLEET = Role(
         report.report_results,
         report.render_report,
         restart.check_start,
+        restart.stop_for_hook,
+        restart.restart_server,
         cleanup_clients.check_clients_before_cleanup,
         status.list_servers,
         status.read_state,

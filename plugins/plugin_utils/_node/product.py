@@ -77,6 +77,16 @@ class FullBackup(Generic[S]):
 
 
 @dataclass(frozen=True)
+class Restarter(Generic[S]):
+    """A product's part in the entry point restart_server of the role fleet. Both functions see the role's defaults."""
+
+    stop_for_hook: Callable[[S], None]
+    """Prepares the stop, and stops the server if the hook while_stopped is due."""
+    restart_server: Callable[[S], None]
+    """Restarts the server, or starts it after the hook."""
+
+
+@dataclass(frozen=True)
 class Product(Role[S]):
     """A role that upgrades or migrates a product. _plan/paths.py has its versions."""
 
@@ -86,8 +96,8 @@ class Product(Role[S]):
     """The same for the rollback of recorded_change(), if that differs."""
     restart_footprint: Callable[[Facts], Iterable[str]] = lambda _facts: ()
     """The same for a restart."""
-    restarts: bool = False
-    """Whether its role has the entry points baseline and restart."""
+    restarter: Restarter[S] | None = None
+    """With it, its role has the entry points baseline and restart."""
     idle_footprint: Callable[[Facts], Iterable[str]] = lambda _facts: ()
     """The same for a node that keeps its version, and may have work left from an earlier run."""
     can_stay_out: Callable[[Facts, str], bool] = lambda _facts, _direction: False

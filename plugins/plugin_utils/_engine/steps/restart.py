@@ -2,15 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks that a node's installed version could start again, and keeps a restart and a version change apart."""
+"""Checks that a node's installed version could start again, restarts it, and keeps that apart from a version change."""
 
 from __future__ import annotations
+
+from typing import Any
 
 from ....module_utils._node_state import FINDINGS
 from ....module_utils._product_names import INFLUXDB
 from ..._node import restart
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
+from ..._node.product import Restarter
 from ..._node.readiness import probe_findings
 from ..._products.registry import BY_ROLE
 from ..._records import Facts
@@ -97,3 +100,18 @@ def check_unfinished_changes(fleet: Fleet) -> None:
 def _has_unfinished_change(fleet: Fleet) -> bool:
     state = node_record(fleet)["state"]
     return bool(fleet.recovery.get("unfinished") or state["open"] or state["unproved"] or state["service_unverified"])
+
+
+def stop_for_hook(fleet: Fleet) -> None:
+    _restarter(fleet).stop_for_hook(BY_ROLE[fleet.role].scope(fleet.host))
+
+
+def restart_server(fleet: Fleet) -> None:
+    _restarter(fleet).restart_server(BY_ROLE[fleet.role].scope(fleet.host))
+
+
+def _restarter(fleet: Fleet) -> Restarter[Any]:
+    restarter = BY_ROLE[fleet.role].restarter
+    if not restarter:
+        raise restart.refuse(f"the role {fleet.role}")
+    return restarter

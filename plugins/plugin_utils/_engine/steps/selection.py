@@ -86,7 +86,7 @@ def _require_restart_support(fleet: Fleet) -> None:
         raise restart.refuse("a server in a container")
     if moves(fleet.role):
         raise restart.refuse("a server whose migration is unfinished")
-    if not product.restarts:
+    if not product.restarter:
         raise restart.refuse(_WITHOUT_RESTART[fleet.role])
 
 

@@ -8,7 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..._node.product import Health, Installation, Product, degraded_by, package_footprint, summary_of, swap_footprint
+from ..._node.product import (
+    Health,
+    Installation,
+    Product,
+    Restarter,
+    degraded_by,
+    package_footprint,
+    summary_of,
+    swap_footprint,
+)
 from ..._records import Facts
 from ..cloudant.local import installer_footprint
 from .scope import Balancer
@@ -73,14 +82,12 @@ PRODUCT = Product(
         change.fail_rollback,
         failover.start_watch,
         plain_restart.record_restart_baseline,
-        plain_restart.stop_for_hook,
-        plain_restart.restart_server,
         plain_restart.fail_restart,
     ),
     footprint=footprint,
     rollback_footprint=rollback_footprint,
     restart_footprint=lambda _facts: [STOPS_KEEPALIVED],
-    restarts=True,
+    restarter=Restarter(plain_restart.stop_for_hook, plain_restart.restart_server),
     can_stay_out=lambda _facts, _direction: True,
     has_failed_over=lambda facts: bool(facts.get("cloudant_lb_is_out")),
     ready_probe=lambda lb: lb.ready_probe,

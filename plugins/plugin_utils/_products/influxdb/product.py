@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ..._node.product import FullBackup, Installation, Product, StartNeeds
+from ..._node.product import FullBackup, Installation, Product, Restarter, StartNeeds
 from ..._node.readiness import PROBE_SECONDS
 from ..._records import Facts
 from . import arguments, footprint, full_backup
@@ -64,14 +64,12 @@ PRODUCT = Product(
         rollback.prepare_rollback,
         rollback.restore,
         plain_restart.record_restart_baseline,
-        plain_restart.stop_for_hook,
-        plain_restart.restart_server,
     ),
     footprint=footprint.of_upgrade,
     carries_phase_start=True,
     rollback_footprint=footprint.of_rollback,
     restart_footprint=footprint.of_restart,
-    restarts=True,
+    restarter=Restarter(plain_restart.stop_for_hook, plain_restart.restart_server),
     idle_footprint=footprint.of_idle_node,
     start_needs=next_start_needs,
     kept_paths=lambda db: start_needs(db.node),

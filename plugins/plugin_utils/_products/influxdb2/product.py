@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ..._node.product import FullBackup, Health, Installation, Product, StartNeeds, api_health
+from ..._node.product import FullBackup, Health, Installation, Product, Restarter, StartNeeds, api_health
 from ..._records import Facts
 from ..influxdb import full_backup
 from ..influxdb.kept_data import check_kept_data
@@ -58,14 +58,12 @@ PRODUCT = Product(
         change.prepare_rollback,
         change.restore,
         plain_restart.record_restart_baseline,
-        plain_restart.stop_for_hook,
-        plain_restart.restart_server,
     ),
     footprint=footprint.of_upgrade,
     carries_phase_start=True,
     rollback_footprint=footprint.of_rollback,
     restart_footprint=footprint.of_restart,
-    restarts=True,
+    restarter=Restarter(plain_restart.stop_for_hook, plain_restart.restart_server),
     idle_footprint=footprint.of_idle_node,
     start_needs=next_start_needs,
     kept_paths=lambda db: start_needs(db.node),

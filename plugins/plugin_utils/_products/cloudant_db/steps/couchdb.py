@@ -35,7 +35,15 @@ from ..balancers import drain_findings, drain_gaps, health_check_findings
 from ..clients import broken_uses, client_findings
 from ..configuration import configuration_findings, edited_default_findings, ready_probe
 from ..scope import CloudantDb
-from .maintenance import DOWN, IN_MAINTENANCE, IN_SERVICE, predict_service, prepare_config, rotation_options
+from .maintenance import (
+    DOWN,
+    IN_MAINTENANCE,
+    IN_SERVICE,
+    predict_service,
+    prepare_config,
+    rotation_options,
+    set_safe_state,
+)
 
 VERIFIED_FILE = re.compile(r"^\S+ +(\w +)?/", re.MULTILINE)
 """Matches a line of dpkg --verify or rpm --verify."""
@@ -185,12 +193,12 @@ def install(db: CloudantDb) -> None:
     fleet = db.fleet
     _swap(db, packages.swap_to_new)
     if db.is_single and fleet.rollback != "auto":
-        fleet.safe_state = IN_SERVICE
+        set_safe_state(db, IN_SERVICE)
     if fleet.swap["outcome"] in RUNS_NEW_VERSION and db.has_peers:
         # From now on, a failure leaves a cluster member in maintenance mode to catch up. A single node is rolled back.
-        fleet.safe_state = IN_MAINTENANCE
+        set_safe_state(db, IN_MAINTENANCE)
     elif fleet.swap["outcome"] == "failed" and fleet.safe_state:
-        fleet.safe_state = DOWN
+        set_safe_state(db, DOWN)
 
 
 def is_unusable(db: CloudantDb) -> bool:

@@ -18,6 +18,7 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
+from typing import NamedTuple
 
 from .....module_utils._errors import FleetError, problem_of
 from ...._ansible import console
@@ -37,28 +38,38 @@ DEBCONF_QUESTION = "couchdb/mode"
 BASELINE_FILES = ("maintenance_views.jsonl", "maintenance_copies.json")
 """What cloudant_baseline writes into the state directory."""
 
-# Values of fleet_safe_state: the node's state after a failure without rollback.
-IN_MAINTENANCE = (
-    "The node stays in maintenance mode: it serves no clients, and internal replication continues. Fix the cause and run again, or run"
-    " dbfleet.upgrade.recover."
+
+class SafeState(NamedTuple):
+    """The node's state after a failure without rollback."""
+
+    description: str
+    advice: str  # for an upgrade or a rollback; the report has that for a restart
+
+    @property
+    def with_advice(self) -> str:
+        return f"{self.description} {self.advice}"
+
+
+_RUN_AGAIN = "Fix the cause and run again, or run dbfleet.upgrade.recover."
+IN_MAINTENANCE = SafeState(
+    "The node stays in maintenance mode: it serves no clients, and internal replication continues.", _RUN_AGAIN
 )
-OUT_OF_ROTATION = (
-    "The node stays out of the load balancers (maintenance_mode = nolb), and answers clients that connect to it directly. Fix the cause"
-    " and run again, or run dbfleet.upgrade.recover."
+OUT_OF_ROTATION = SafeState(
+    "The node stays out of the load balancers (maintenance_mode = nolb), and answers clients that connect to it directly.",
+    _RUN_AGAIN,
 )
-IN_SERVICE = "The node is back in service. Fix the cause and run again."
-DOWN = (
-    "The node is out of service. Its server may be stopped. Fix the cause and run again, or run"
-    " dbfleet.upgrade.recover."
+IN_SERVICE = SafeState("The node is back in service.", "Fix the cause and run again.")
+DOWN = SafeState("The node is out of service. Its server may be stopped.", _RUN_AGAIN)
+STOPPED = SafeState("The server was stopped, so that clients get no wrong answers.", f"{_RUN_AGAIN} Both start it.")
+NO_ROLLBACK = SafeState(
+    "The node stays out of service and keeps its data.",
+    "Cloudant Local has no rollback. Fix the cause and run again to resume, or run dbfleet.upgrade.recover,"
+    " which finishes the upgrade if the old version is already uninstalled.",
 )
-STOPPED = (
-    "The server was stopped, so that clients get no wrong answers. Fix the cause and run again, or run"
-    " dbfleet.upgrade.recover. Both start it."
-)
-NO_ROLLBACK = (
-    "The node stays out of service and keeps its data. Cloudant Local has no rollback. Fix the cause and run again to resume, or run"
-    " dbfleet.upgrade.recover, which finishes the upgrade if the old version is already uninstalled."
-)
+
+
+def set_safe_state(db: CloudantDb, state: SafeState) -> None:
+    db.fleet.safe_state = state.description if db.fleet.direction == "restart" else state.with_advice
 
 
 @contextmanager
@@ -283,9 +294,9 @@ def complete_baseline(db: CloudantDb) -> None:
         return
     # Without an automatic rollback, a failure from here on leaves the node in maintenance mode.
     if not db.is_couchdb:
-        db.fleet.safe_state = NO_ROLLBACK
+        set_safe_state(db, NO_ROLLBACK)
     elif db.fleet.rollback != "auto":
-        db.fleet.safe_state = IN_MAINTENANCE
+        set_safe_state(db, IN_MAINTENANCE)
 
 
 def set_mode(db: CloudantDb, state: str) -> None:
@@ -304,7 +315,7 @@ def enter_nolb(db: CloudantDb) -> None:
     db.admitted = False
     db.is_nolb = True
     if db.fleet.safe_state:
-        db.fleet.safe_state = OUT_OF_ROTATION
+        set_safe_state(db, OUT_OF_ROTATION)
 
 
 def _return_to_maintenance(db: CloudantDb) -> None:
@@ -318,7 +329,7 @@ def _return_to_maintenance(db: CloudantDb) -> None:
     db.admitted = False
     db.is_nolb = False
     if db.fleet.safe_state:
-        db.fleet.safe_state = IN_MAINTENANCE if db.is_couchdb else NO_ROLLBACK
+        set_safe_state(db, IN_MAINTENANCE if db.is_couchdb else NO_ROLLBACK)
 
 
 def stop_server(db: CloudantDb) -> None:
@@ -327,7 +338,7 @@ def stop_server(db: CloudantDb) -> None:
     db.host.call(NODE_HOLD, state="down", service=db.service, state_dir=db.fleet.state_dir)
     db.admitted = False
     if db.fleet.safe_state:
-        db.fleet.safe_state = STOPPED
+        set_safe_state(db, STOPPED)
 
 
 def withdraw(db: CloudantDb, is_isolated: bool = False) -> None:

@@ -16,10 +16,7 @@ from ..configuration import ready_probe
 from ..scope import PROGRAM, CloudantDb
 from . import upgrade
 from .couchdb import check_maintenance
-from .maintenance import IN_MAINTENANCE, record_outage
-
-_ADVICE_FOR_UPGRADES = " Fix the cause"
-"""Where the values of fleet_safe_state go on to name the playbook recover."""
+from .maintenance import IN_MAINTENANCE, record_outage, set_safe_state
 
 
 def check_restart(db: CloudantDb) -> None:
@@ -74,7 +71,7 @@ def _swap_options(db: CloudantDb) -> Facts:
 
 def stop_for_hook(db: CloudantDb) -> None:
     if db.has_peers:
-        db.fleet.safe_state = IN_MAINTENANCE
+        set_safe_state(db, IN_MAINTENANCE)
     restart.stop_for_hook(db.fleet, **_swap_options(db))
 
 
@@ -85,8 +82,6 @@ def restart_server(db: CloudantDb) -> None:
 
 def fail_restart(db: CloudantDb) -> None:
     """Fail with the failed task's reason, and say in which state the node stays."""
-    fleet = db.fleet
-    fleet.safe_state = fleet.safe_state.partition(_ADVICE_FOR_UPGRADES)[0]
-    if fleet.safe_state:
+    if db.fleet.safe_state:
         record_outage(db)
     raise FleetError(reason(db.variables["ansible_failed_result"]))

@@ -42,7 +42,16 @@ from ..health import answers_clients, exposes_shards, is_isolated, of_cluster, r
 from ..lockout import is_lockout
 from ..scope import CloudantDb
 from ..verification import difference_message, fingerprint, may_answer, unaccepted
-from .maintenance import IN_SERVICE, enter_nolb, forget_outage, mark_unverified, set_mode, settle_config, withdraw
+from .maintenance import (
+    IN_SERVICE,
+    enter_nolb,
+    forget_outage,
+    mark_unverified,
+    set_mode,
+    set_safe_state,
+    settle_config,
+    withdraw,
+)
 
 REJOIN_RETRIES = 30
 MIN_POLL_SECONDS = 2
@@ -325,7 +334,7 @@ def _record_return(db: CloudantDb) -> None:
     db.is_nolb = False
     outage.end(db.fleet)
     if db.fleet.safe_state:
-        db.fleet.safe_state = IN_SERVICE
+        set_safe_state(db, IN_SERVICE)
 
 
 def _compare_service_with_clients(db: CloudantDb) -> None:

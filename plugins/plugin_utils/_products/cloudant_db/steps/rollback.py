@@ -27,6 +27,7 @@ from .maintenance import (
     IN_MAINTENANCE,
     NO_ROLLBACK,
     OUT_OF_ROTATION,
+    SafeState,
     clear_state,
     mark_unverified,
     record_outage,
@@ -101,11 +102,11 @@ def report_failure(db: CloudantDb) -> None:
     db.fleet.out_of_service = db.up_status != "ok"
     if db.fleet.out_of_service:
         record_outage(db)
-        raise FleetError(f"{db.rollback_error} {_state_out_of_service(db)}")
+        raise FleetError(f"{db.rollback_error} {_state_out_of_service(db).with_advice}")
     raise FleetError(db.rollback_error)
 
 
-def _state_out_of_service(db: CloudantDb) -> str:
+def _state_out_of_service(db: CloudantDb) -> SafeState:
     if not db.is_couchdb:
         return NO_ROLLBACK
     if db.up_status == "nolb":

@@ -162,7 +162,9 @@ def test_the_next_run_gets_the_sightings_of_a_restart():
 @pytest.mark.parametrize("is_resumed", [False, True])
 def test_hidden_data_accepts_no_other_harm(is_resumed):
     fleet, modules = server(fleet_accept="data-hidden")
-    restart.decide(fleet, pending(reasons=["Not in force"], findings=[finding("data-hidden", "blocker", "Gone", "undo")]))
+    restart.decide(
+        fleet, pending(reasons=["Not in force"], findings=[finding("data-hidden", "blocker", "Gone", "undo")])
+    )
     if is_resumed:
         restart.begin(fleet)
         fleet, _modules = server(written_note(modules), state={"open": OPEN}, fleet_accept="data-hidden")

@@ -99,10 +99,10 @@ def test_recovery_is_not_blocked_by_the_state_of_other_nodes():
 @pytest.mark.parametrize(
     ("outcome", "nodes", "before", "after"),
     [
-        ("swapped", NODES, "", maintenance.IN_MAINTENANCE),
+        ("swapped", NODES, "", maintenance.IN_MAINTENANCE.with_advice),
         ("swapped", NODES[:1], "", ""),
         ("failed", NODES, "", ""),
-        ("failed", NODES, maintenance.IN_MAINTENANCE, maintenance.DOWN),
+        ("failed", NODES, maintenance.IN_MAINTENANCE.with_advice, maintenance.DOWN.with_advice),
     ],
 )
 def test_a_member_that_started_the_new_version_is_not_rolled_back(outcome, nodes, before, after):
@@ -155,9 +155,9 @@ def test_a_node_that_is_down_gets_the_old_package(direction, roll_forward):
     ("flavour", "response", "state"),
     [
         ("couchdb", server("ok"), ""),
-        ("couchdb", server("maintenance_mode"), maintenance.IN_MAINTENANCE),
-        ("couchdb", NO_RESPONSE, maintenance.DOWN),
-        ("cloudant", NO_RESPONSE, maintenance.NO_ROLLBACK),
+        ("couchdb", server("maintenance_mode"), maintenance.IN_MAINTENANCE.with_advice),
+        ("couchdb", NO_RESPONSE, maintenance.DOWN.with_advice),
+        ("cloudant", NO_RESPONSE, maintenance.NO_ROLLBACK.with_advice),
     ],
 )
 def test_a_failed_rollback_reports_the_state_of_the_node(flavour, response, state):
@@ -174,7 +174,7 @@ def test_a_failed_rollback_reports_the_state_of_the_node(flavour, response, stat
 @pytest.mark.parametrize("last_step", [rollback.report_failure, upgrade.fail_upgrade])
 @pytest.mark.parametrize(("status", "downtime"), [("maintenance_mode", 600), ("ok", None)])
 def test_the_next_run_counts_the_time_that_a_node_was_left_out_of_service(monkeypatch, last_step, status, downtime):
-    variables = {"ansible_failed_result": {"msg": "Lost"}, "fleet_safe_state": maintenance.IN_MAINTENANCE}
+    variables = {"ansible_failed_result": {"msg": "Lost"}, "fleet_safe_state": maintenance.IN_MAINTENANCE.with_advice}
     first, modules = node({"cloudant_node_info": server("maintenance_mode")}, fleet_swap={"outcome": ""}, **variables)
     first.unverified = True
     monkeypatch.setattr(time, "time", lambda: 1000.0)
@@ -237,13 +237,15 @@ def modes_and_comparisons(modules):
 )
 def test_a_member_is_compared_while_it_answers_outside_the_balancers(upgrading, service, calls):
     results = {"cloudant_baseline": {"replicated": False}, "cloudant_maintenance": {}, "node_service": service}
-    db, modules = node(results, cloudant_db_upgrading=upgrading, fleet_safe_state=maintenance.IN_MAINTENANCE)
+    db, modules = node(
+        results, cloudant_db_upgrading=upgrading, fleet_safe_state=maintenance.IN_MAINTENANCE.with_advice
+    )
     is_rejected = "enabled" in calls
     rejoin.compare_node(db)
     with pytest.raises(FleetError) if is_rejected else nullcontext():
         rejoin.compare_service(db)
     assert (modes_and_comparisons(modules), db.unverified) == (calls, is_rejected)
-    assert (db.fleet.safe_state == maintenance.IN_MAINTENANCE) is is_rejected
+    assert (db.fleet.safe_state == maintenance.IN_MAINTENANCE.with_advice) is is_rejected
 
 
 @pytest.mark.parametrize(
@@ -510,8 +512,8 @@ def test_debconf_is_disabled_and_gets_its_previous_mode_back(manager, previous, 
     ("flavour", "mode", "complete", "state"),
     [
         ("couchdb", "auto", False, ""),
-        ("couchdb", "manual", True, maintenance.IN_MAINTENANCE),
-        ("cloudant", "auto", True, maintenance.NO_ROLLBACK),
+        ("couchdb", "manual", True, maintenance.IN_MAINTENANCE.with_advice),
+        ("cloudant", "auto", True, maintenance.NO_ROLLBACK.with_advice),
     ],
 )
 def test_a_drained_node_completes_its_baseline_and_states_where_a_failure_leaves_it(flavour, mode, complete, state):
@@ -552,7 +554,7 @@ def test_replicas_catch_up_over_http_from_version_3(replicated, version, polls, 
 @pytest.mark.parametrize(("skipped", "unverified"), [([], False), (["the views of shop"], True)])
 def test_a_partial_comparison_stays_open_for_the_next_run(skipped, unverified):
     results = {"cloudant_cluster_info": HEALTHY, "node_service": {"objection": ""}}
-    db, modules = node(results, cloudant_db_record=HEALTHY, fleet_safe_state=maintenance.IN_MAINTENANCE)
+    db, modules = node(results, cloudant_db_record=HEALTHY, fleet_safe_state=maintenance.IN_MAINTENANCE.with_advice)
     db.maintenance = RESUME
     db.baseline = {"replicated": False, "before": {}, "after": {"views": 0}, "not_compared": skipped, "notes": []}
     rejoin.verify_cluster(db)
@@ -620,7 +622,7 @@ def test_only_a_failed_version_is_stopped_undrained(failure, begun):
 def test_a_member_that_does_not_answer_is_rolled_back(remote_result, local_result, variables, rolls_back):
     results = {"cloudant_node_info": remote_result, "cloudant_copies_info": local_result}
     db, _modules = node(results, fleet_swap={"outcome": "swapped"}, ansible_failed_result={"msg": "No"}, **variables)
-    db.fleet.safe_state = maintenance.IN_MAINTENANCE
+    db.fleet.safe_state = maintenance.IN_MAINTENANCE.with_advice
     with pytest.raises(FleetError, match=r"^No\.$"):
         upgrade.fail_upgrade(db)
     assert bool(db.fleet.safe_state) is not rolls_back
@@ -692,11 +694,14 @@ def test_a_single_node_that_lost_data_is_stopped():
     db.node = {**NODE, "nodes": NODES[:1]}
     maintenance.write_record(db)
     upgrade.install(db)
-    assert (db.fleet.safe_state, str(modules.arguments("node_swap")).count("s3cret")) == (maintenance.IN_SERVICE, 1)
+    assert (db.fleet.safe_state, str(modules.arguments("node_swap")).count("s3cret")) == (
+        maintenance.IN_SERVICE.with_advice,
+        1,
+    )
     db.admitted = True
     with pytest.raises(FleetError, match="lost data"):
         rejoin.compare_node(db)
-    assert db.fleet.safe_state == maintenance.STOPPED and db.fleet.outage["since"]
+    assert db.fleet.safe_state == maintenance.STOPPED.with_advice and db.fleet.outage["since"]
     assert modules.arguments("node_hold")[0]["state"] == "down"
 
 
@@ -824,3 +829,11 @@ def test_a_members_checkpoints_are_read_on_loopback_only_if_that_can_work(listen
     assert rejoin.read_checkpoints(db) == NO_RESPONSE
     (call,) = modules.arguments("cloudant_copies_info")
     assert (call.get("host"), call["port"], call["ssl"]) == (host, 6984, ssl)
+
+
+@pytest.mark.parametrize(("direction", "names_recover"), [("upgrade", True), ("restart", False)])
+def test_only_a_version_change_is_told_to_recover(direction, names_recover):
+    db, _modules = scripted(CloudantDb, {}, direction=direction)
+    maintenance.set_safe_state(db, maintenance.IN_MAINTENANCE)
+    assert db.fleet.safe_state.startswith("The node stays in maintenance mode")
+    assert ("recover" in db.fleet.safe_state) is names_recover
