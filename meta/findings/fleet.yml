@@ -474,6 +474,10 @@ restart-isolates:
   severity: error
   meaning: After a restart, a CouchDB node would have another Erlang name, cookie or protocol than its cluster expects.
   action: Undo the edit of vm.args.
+restart-locks-out:
+  severity: error
+  meaning: After the restart, HAProxy's statistics page would refuse the login with which the run verifies the balancer.
+  action: Keep the old `stats auth` line beside the new one for one restart, and then change the role's variables.
 restart-prevented:
   severity: error
   meaning: The service cannot start again. Its unit is masked or invalid, or requires a program, file or service that is missing.

@@ -48,6 +48,7 @@ def payload():
         influxdb_convert_shards,
         influxdb_data_check,
         influxdb_data_verify,
+        influxdb_endpoint_info,
         influxdb_node_info,
         influxdb_rehearsal,
         influxdb_restart_info,

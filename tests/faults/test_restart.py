@@ -5,6 +5,7 @@
 """The playbook restart, on real servers under writers."""
 
 import json
+import ssl
 import threading
 import time
 from contextlib import ExitStack, contextmanager
@@ -12,21 +13,27 @@ from pathlib import Path
 from statistics import median
 
 import influxdb2_fleet
+import pytest
 import test_cloudant_lb as balancers
 import yaml
+from conftest import own_hosts
 from histories.host import Host
 from influxdb2_fleet import NEW, NODE, OLD, V1, needs_real_servers
 from test_cloudant_db import NODES, Cluster, is_whole, noticed_nothing
 from triggers import after, kill_at, step
 
+from dbfleet_lab.cache import Cache
 from dbfleet_lab.clients.couch_load import Load
 from dbfleet_lab.clients.couchdb_api import Couch
+from dbfleet_lab.containers import keys
 from dbfleet_lab.datasets.couch_fixture import ADMIN
+from dbfleet_lab.provisioning.influxdb import TLS_FOLDER
 from dbfleet_lab.shell import wait_until
 
 EXAMPLE = Path(__file__).parents[2] / "docs/examples/hooks/patch_and_reboot.yml"
 COUCHDB = "3.3.1"
 INI = "/opt/couchdb/etc/local.ini"
+HAPROXY_CONFIG = "/etc/haproxy/haproxy.cfg"
 V1_CONFIG, V2_CONFIG = "/etc/influxdb/influxdb.conf", "/etc/influxdb/config.toml"
 
 
@@ -53,7 +60,7 @@ def hook_file(directory, *tasks):
 
 
 def host_of(one, node):
-    return Host(node, f"dbfleet-{one.name}-{node}", one.address(node))
+    return Host(node, f"dbfleet-{one.name}-{node}", own_hosts(one.inventory)[node]["ansible_host"])
 
 
 def reboot_hook(directory):
@@ -66,9 +73,9 @@ def reboot_hook(directory):
 
 
 @contextmanager
-def booting(one):
+def booting(one, nodes=()):
     """Start each container again that shuts down during the block. Yield the names of those, in order."""
-    hosts = [host_of(one, node) for node in one.hosts]
+    hosts = [host_of(one, node) for node in nodes or one.hosts]
     for host in hosts:
         host.pin_address()
     booted = []
@@ -170,6 +177,87 @@ def test_haproxy_is_restarted_while_its_peer_serves(fleet):
     assert load.writes > 100
     assert [balancers.running(pair, node) for node in ("lb1", "lb2")] == [["active", "active"]] * 2
     assert ":7000" in pair.sh("lb2", "ss -ltn")
+
+
+def test_haproxy_is_refused_if_it_would_lose_tls_or_its_login(fleet, tmp_path):
+    pair = balancers.start(fleet)
+    pem = keys.certificate(Cache.of_user(), tmp_path, "lb1", "127.0.0.1")
+    pair.sh("lb1", f"cat > /etc/haproxy/site.pem <<'END'\n{pem.certificate}{pem.key}END")
+    secure = "listen secure\n bind 127.0.0.1:7443 ssl crt /etc/haproxy/site.pem"
+    pair.sh("lb1", f"echo '{secure}' >> {HAPROXY_CONFIG}; systemctl restart haproxy; sleep 1")
+    pair.sh("lb1", f"sed -i '/stats auth/d; s/ ssl crt.*//' {HAPROXY_CONFIG}")
+    pair.sh("lb2", f"sed -i '/stats auth/s/$/-new/' {HAPROXY_CONFIG}")
+    run = restart(pair, "--check", fleet_hosts="cloudant_lb")
+    for id_, node in (("access-unencrypted", "lb1"), ("access-anonymous", "lb1"), ("restart-locks-out", "lb2")):
+        assert run.is_stopped_by(id_, node), run.text
+
+
+def test_a_rebooted_balancer_gets_traffic_once_it_is_verified_or_abandoned(fleet, tmp_path):
+    pair = fleet("--product", "couchdb", "--balancers", "2", "--data", "none", "--restartable")
+    reboot = json.loads(Path(reboot_hook(tmp_path)).read_text())
+    is_deferred = {"shell": "systemctl is-system-running --wait; ! systemctl is-active keepalived"}
+    hook = hook_file(tmp_path, *reboot, is_deferred)
+    settings = {"fleet_hosts": "lb1", "fleet_hook_while_stopped": hook, "cloudant_lb_boot_delay": 45}
+    leftovers = "find /etc/systemd/system -name '*dbfleet*'"
+    with booting(pair, ["lb1"]):
+        require(restart(pair, fleet_restart_all="first", **settings), "done")
+        assert (balancers.running(pair, "lb1"), pair.sh("lb1", leftovers)) == (["active", "active"], "")
+
+        run = pair.start(playbook="restart", fleet_restart_all="second", **settings)
+        kill_at(run, after(step("fleet.record_hook")))
+    assert balancers.running(pair, "lb1") == ["active", "inactive"]
+    wait_until("keepalived starts by itself", lambda: balancers.holds(pair, "lb1"), 120)
+    assert pair.sh("lb1", leftovers) == ""
+    require(restart(pair, fleet_restart_all="second", **settings), "done")
+    assert balancers.running(pair, "lb1") == ["active", "active"]
+
+
+def test_the_example_hook_leaves_the_hold_as_it_found_it(fleet, tmp_path):
+    """The lab has no updates, so the task that installs them only requires the hold, and fails on the last node."""
+    two = fleet("--nodes", "2", "--data", "none", database_package="influxdb", fleet_restart_all="patches")
+    update = yaml.safe_load(EXAMPLE.read_text())[0]
+    update["block"][-1] = {"shell": "apt-mark showhold | grep -x influxdb && test ! -e /root/fails"}
+    held, free = two.hosts
+    two.sh(held, "apt-mark hold influxdb")
+    two.sh(free, "touch /root/fails")
+    require(restart(two, fleet_hook_while_stopped=hook_file(tmp_path, update)), "done", "failed")
+    assert [two.sh(node, "apt-mark showhold") for node in (held, free)] == ["influxdb", ""]
+
+
+@pytest.mark.parametrize("major", [1, pytest.param(2, marks=needs_real_servers)])
+def test_influxdb_gets_a_new_certificate_and_port_and_loses_https_only_if_accepted(fleet, tmp_path, major):
+    if major == 1:
+        one = fleet("--version", V1, "--auth", "--https")
+        move = f"sed -i '/^\\[http\\]/,/^\\[/{{/bind-address/d}}; /^\\[http\\]/a bind-address = \":8087\"' {V1_CONFIG}"
+        disable_https = f"sed -i '/https-enabled/s/true/false/' {V1_CONFIG}"
+    else:
+        one = influxdb2_fleet.start(fleet, NEW, "--https")
+        move = f"sed -i /http-bind-address/d {V2_CONFIG}; echo 'http-bind-address = \":8087\"' >> {V2_CONFIG}"
+        disable_https = f"sed -i /^tls-/d {V2_CONFIG}"
+    renewed = keys.certificate(Cache.of_user(), tmp_path, NODE, one.address(NODE))
+    one.sh(NODE, f"printf %s '{renewed.certificate}' > {TLS_FOLDER}/server.pem")
+    assert restart(one, "--check").is_stopped_by("restart-fails")  # with the old key
+
+    one.sh(NODE, f"printf %s '{renewed.key}' > {TLS_FOLDER}/server.key")
+    require(restart(one), "done")
+    assert ssl.get_server_certificate((one.address(NODE), 8086)) == renewed.certificate
+
+    one.sh(NODE, f"{move}; {disable_https}")
+    run = restart(one)
+    assert run.is_stopped_by("access-unencrypted"), run.text
+    require(restart(one, fleet_accept="access-unencrypted,access-network"), "done")
+    one.sh(NODE, "curl -sf http://localhost:8087/ping")
+    require(restart(one), "nothing")
+
+
+def test_a_new_shared_secret_needs_a_decision(fleet):
+    one = fleet("--version", V1, "--auth")
+    host_of(one, NODE).set_key(V1_CONFIG, "http", "shared-secret", '"lab-signing-pw"')
+    run = restart(one)
+    assert run.is_stopped_by("access-settings"), run.text
+    assert "lab-signing-pw" not in run.text
+    require(restart(one, fleet_accept="access-settings"), "done")
+    require(restart(one), "nothing")
 
 
 def plain_restart_seconds(one, node):

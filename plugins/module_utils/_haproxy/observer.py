@@ -14,11 +14,12 @@ import re
 
 from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, problem_of
+from .._evidence import finding
 from .._host import procfs, restart
 from .._http.ready import Probe
 from .._service import listeners, rule
-from .._service.observer import Observer
-from . import unloaded
+from .._service.observer import Observer, path_of
+from . import protection, unloaded
 
 REPLACING_OPTIONS = ("-sf", "-st")
 """After these options, a process that a reload has started names the process ids of its predecessors."""
@@ -88,6 +89,18 @@ def unloaded_edits(program, pid):
     return {"ports": unloaded.port_differences(sections, listening), "servers": unloaded.servers_of(sections)}
 
 
+def _tls_differences(sections, now):
+    # type: (list[unloaded.Section], dict[str, t.Any]) -> list[rule.Difference]
+    """Return the open ports that would gain or lose TLS."""
+    differences = []
+    for port, will_use_tls in sorted(protection.uses_tls(sections).items()):
+        name = listeners.name_of("TCP", port)
+        running = now.get("tls", {}).get(name)
+        if name in now["listeners"] and will_use_tls != (running in (rule.ON, rule.ALERT)):
+            differences.append(rule.Difference("tls", name, running, rule.ON if will_use_tls else rule.OFF))
+    return differences
+
+
 class HaproxyObserver(Observer):
     """Observes the current processes of HAProxy. The option url is its statistics page."""
 
@@ -118,10 +131,16 @@ class HaproxyObserver(Observer):
 
     def pending_differences(self, now):
         # type: (dict[str, t.Any]) -> list[rule.Difference]
-        """Return the TCP ports that would open, close or get other addresses, as far as the text settles that."""
+        """Return how the TCP ports, their TLS and the statistics' login would change, as far as the text settles it."""
         if "listeners" not in now or not self.changed_since_start(self.config_files()):
             return []
         sections = self._sections()
+        if not sections:
+            raise FleetError("The edited configuration has conditions, so its ports, TLS and logins are unknown")
+        return self._port_differences(sections, now) + _tls_differences(sections, now) + self._login_differences(now)
+
+    def _port_differences(self, sections, now):
+        # type: (list[unloaded.Section], dict[str, t.Any]) -> list[rule.Difference]
         differences = []
         for port, addresses in sorted(unloaded.bound_addresses(sections).items()):
             name = listeners.name_of("TCP", port)
@@ -133,6 +152,40 @@ class HaproxyObserver(Observer):
             name = listeners.name_of("TCP", port)
             differences.append(rule.Difference("listeners", name, now["listeners"].get(name), None))
         return differences
+
+    def _next_statistics_page(self):
+        # type: () -> t.Optional[protection.StatisticsPage]
+        if not self.probe:
+            return None
+        return protection.statistics_page(self._sections(), self.probe.port, path_of(self.params["url"]))
+
+    def _login_differences(self, now):
+        # type: (dict[str, t.Any]) -> list[rule.Difference]
+        """Return the difference if the statistics page would no longer need credentials."""
+        refused = [name for name, access in now.get("anonymous", {}).items() if access == rule.REFUSED]
+        if not refused:
+            return []
+        page = self._next_statistics_page()
+        if not page:
+            raise FleetError("The edited configuration shows no statistics page at the port and path of its URL")
+        if page.logins or page.has_rules:
+            return []
+        return [rule.Difference("anonymous", name, rule.REFUSED, rule.ALLOWED) for name in refused]
+
+    def pending_findings(self, differences):
+        # type: (list[rule.Difference]) -> list[dict[str, t.Any]]
+        """Return the error if the run could not read the statistics, with which it verifies the balancer."""
+        if not self.changed_since_start(self.config_files()):
+            return []
+        page = self._next_statistics_page()
+        if not page or not protection.refuses(page, self.params["username"] or "", self.params["password"] or ""):
+            return []
+        message = "After the restart, the statistics page would refuse the login of this run"
+        remedy = (
+            "keep a stats auth line for cloudant_lb_stats_user and cloudant_lb_stats_password beside the new one."
+            " After the restart, change these variables, remove that line, and restart again"
+        )
+        return [finding("restart-locks-out", "error", message, remedy)]
 
     def files_read_at_start(self):
         # type: () -> list[str]

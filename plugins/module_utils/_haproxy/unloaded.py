@@ -118,15 +118,25 @@ def servers_of(sections):
 def _arguments(sections, keyword):
     # type: (t.Iterable[Section], str) -> t.Iterator[tuple[str, str]]
     """Yield the proxy and the first argument of each line with a keyword, except in disabled proxies."""
-    is_disabled_by_default = False
-    for section in sections:
-        is_disabled = ["disabled"] in section.lines
-        if section.kind == "defaults":
-            is_disabled_by_default = is_disabled
-        if is_disabled_by_default and ["enabled"] not in section.lines:
-            is_disabled = True
-        if section.kind not in PROXIES or is_disabled:
-            continue
-        for words in section.lines:
+    for proxy, _defaults in proxies(sections):
+        for words in proxy.lines:
             if words[0] == keyword and len(words) > 1:
-                yield section.name, words[1]
+                yield proxy.name, words[1]
+
+
+def proxies(sections):
+    # type: (t.Iterable[Section]) -> t.Iterator[tuple[Section, list[list[str]]]]
+    """Yield each proxy that is not disabled, with the lines of its defaults."""
+    latest = []  # type: list[list[str]]
+    named = {}  # type: dict[str, list[list[str]]]
+    for section in sections:
+        header = section.lines[0]
+        parent = named.get(header[-1]) if header[-2:-1] == ["from"] else None
+        if section.kind == "defaults":
+            latest = named[section.name] = (parent or []) + section.lines
+        if section.kind not in PROXIES:
+            continue
+        defaults = latest if parent is None else parent
+        is_disabled_by_default = ["disabled"] in defaults and ["enabled"] not in section.lines
+        if ["disabled"] not in section.lines and not is_disabled_by_default:
+            yield section, defaults

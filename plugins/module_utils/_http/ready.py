@@ -14,6 +14,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import hashlib
 import json
 import re
 import socket
@@ -45,6 +46,8 @@ UNAUTHORIZED = 401
 STARTING = 503
 HTTP_1_0 = 10
 """As http.client numbers the versions of the protocol."""
+FINGERPRINT = "sha256:"
+"""Precedes the digest of a certificate, which can be pinned in place of a file."""
 PEM = re.compile("-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
 
 
@@ -104,7 +107,7 @@ def speaks_http(connected, target):
 
 
 class Probe(object):
-    """Probes one URL. version "" accepts any version; certificate: PEM file with the server's own certificate.
+    """Probes one URL. version "" accepts any version; certificate: the server's own, as a PEM file or fingerprint().
 
     field: dotted path of the version in a JSON body. Without it, and with status 401, the header is used.
     header "" is for a server that reports no version. Status 401 then shows that it is up.
@@ -198,16 +201,33 @@ class Probe(object):
         if not self._certificate:
             return tls_context(True, self._ca_path).wrap_socket(connected, server_hostname=self.host)
         # The certificate is pinned, so no CA is involved.
-        context = tls_context(False)
-        if context:
-            secured = context.wrap_socket(connected, server_hostname=self.host)
-        else:  # before Python 2.7.9
-            secured = ssl.wrap_socket(connected)
-        if secured.getpeercert(True) != own_certificate(self._certificate):
+        secured = unverified_tls(connected, self.host)
+        if fingerprint(secured.getpeercert(True)) != _pinned(self._certificate):
             secured.close()
             self.saw_other_certificate = True
             raise IOError("the server's certificate is not the one in {0}".format(self._certificate))
         return secured
+
+
+def unverified_tls(connected, host):
+    # type: (t.Any, str) -> t.Any
+    """Return the socket after a TLS handshake. The caller must check the server's identity."""
+    context = tls_context(False)
+    if context:
+        return context.wrap_socket(connected, server_hostname=host)
+    return ssl.wrap_socket(connected)  # before Python 2.7.9
+
+
+def fingerprint(der):
+    # type: (bytes) -> str
+    return FINGERPRINT + hashlib.sha256(der).hexdigest()
+
+
+def _pinned(certificate):
+    # type: (str) -> str
+    if certificate.startswith(FINGERPRINT):
+        return certificate
+    return fingerprint(own_certificate(certificate))
 
 
 def own_certificate(path):

@@ -31,6 +31,7 @@ ARGUMENTS = {
     "service": {"type": "str", "default": "influxdb"},
     "token": {"type": "str", "no_log": True},
     "timeout": {"type": "int", "default": 30},
+    "locates_api": {"type": "bool", "default": False},  # also if the configuration has changed since the start
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "wait": {"type": "int", "default": 0},  # seconds to wait for a running swap
 }
@@ -71,5 +72,6 @@ def execute(params, _check_mode):
         "v2": {},
     }
     if is_v2:
-        result["v2"] = inspection.describe_server(params, node["service"])
+        processes = node["processes"] if params["locates_api"] else []
+        result["v2"] = inspection.describe_server(params, node["service"], processes)
     return result

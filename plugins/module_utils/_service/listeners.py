@@ -54,14 +54,30 @@ def sockets_of(pid, proc="/proc"):
     """Return the listening sockets of a process; none if it has exited."""
     descriptors = procfs.try_inspect(pid, "fd", procfs.descriptors, proc) or {}
     open_files = set(descriptors.values())
-    sockets = set()
+    return {listener for name, listener in _sockets_by_name(pid, proc).items() if name in open_files}
+
+
+def sockets_in_network_of(pid):
+    # type: (int) -> set[Socket]
+    """Return the listening sockets of all processes that share a process's network namespace."""
+    return set(_sockets_by_name(pid, "/proc").values())
+
+
+def _sockets_by_name(pid, proc):
+    # type: (int, str) -> dict[str, Socket]
+    """Return the sockets of a process's network namespace, by their names in /proc/PID/fd."""
+    sockets = {}
     for table, protocol, state in TABLES:
-        # A table has the sockets of the whole network namespace.
         text = procfs.read_text("{0}/{1}/net/{2}".format(proc, pid, table))
         for name, (address, port) in procfs.sockets(text, state).items():
-            if name in open_files:
-                sockets.add(Socket(protocol, _parse_address(address), port))
+            sockets[name] = Socket(protocol, _parse_address(address), port)
     return sockets
+
+
+def overlaps(address, others):
+    # type: (str, list[str]) -> bool
+    """Return whether a socket with an address keeps one of some others from being bound to the same port."""
+    return address in others or any(one in ("0.0.0.0", "::") for one in [address] + others)
 
 
 def _parse_address(hexadecimal):

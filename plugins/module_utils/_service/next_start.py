@@ -18,7 +18,7 @@ from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, name_list, problem_of
 from .._evidence import DATA_HIDDEN, finding, unknown
 from .._host import service_info, staleness
-from . import access, rule
+from . import access, listeners, rule
 from .observer import Observer  # noqa: F401
 
 LISTED = 5
@@ -58,6 +58,8 @@ def pending(observer_class, params, _check_mode):
 
     reasons = _reasons(differences, changed, replaced)
     findings = _findings(differences, params["has_peers"])
+    findings += _port_conflicts(differences, pids)
+    findings += attempt(lambda: observer.pending_findings(differences), [])
     if _hides_metadata(differences, params["has_peers"]):
         findings += _job_findings(now)
         differences = differences + observer.stored_with_data(now)
@@ -111,6 +113,8 @@ def _findings(differences, has_peers):
     findings = rule.blockers([difference for difference in differences if _is_harmful(difference)])
     settings = [difference for difference in differences if difference.kind == "settings"]
     widening = [setting for setting in settings if access.may_widen(setting.name, setting.after)]
+    if any(entry["id"] == "access-unencrypted" for entry in findings):  # one decision for that harm
+        widening = [setting for setting in widening if setting.name != "[http] https-enabled"]
     if widening:
         findings.append(_blocker("access-settings", "Settings may admit more clients", widening, "undo them"))
     hiding = [setting for setting in settings if _LOCATES_DATA.match(setting.name)]
@@ -125,6 +129,27 @@ def _findings(differences, has_peers):
     if hiding:
         findings.append(_blocker(DATA_HIDDEN, "The server would no longer serve its data", hiding, "undo that"))
     return findings
+
+
+def _port_conflicts(differences, pids):
+    # type: (list[rule.Difference], list[int]) -> list[dict[str, t.Any]]
+    """Return the error for new ports that another process has. A test start uses other ports, and cannot show that."""
+    wanted = [difference for difference in differences if difference.kind == "listeners" and difference.after]
+    if not wanted:
+        return []
+    others = listeners.sockets_in_network_of(pids[-1])
+    for pid in pids:
+        others -= listeners.sockets_of(pid)
+    taken = set()
+    for other in others:
+        name = listeners.name_of(other.protocol, other.port)
+        for difference in wanted:
+            if difference.name == name and listeners.overlaps(other.address, difference.after.split(", ")):
+                taken.add(name)
+    if not taken:
+        return []
+    message = "The server would not start again, because another process listens on " + name_list(sorted(taken))
+    return [finding("restart-fails", "error", message, "choose a free port, and run again")]
 
 
 def _hides_metadata(differences, has_peers):

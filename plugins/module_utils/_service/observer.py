@@ -68,7 +68,7 @@ def _is_secret(name, value):
     return bool(SECRET_NAME.search(name)) and value not in ("true", "false")
 
 
-def _path_of(url):
+def path_of(url):
     # type: (str) -> str
     """Return what follows the host and port in a URL, or "/"."""
     parts = url.split("/", 3)  # the scheme, "", the host, and the rest
@@ -125,6 +125,11 @@ class Observer(object):
     def pending_differences(self, now):
         # type: (dict[str, t.Any]) -> list[rule.Difference]
         """Return how the next start of the same version would differ, given the current observation."""
+        return []
+
+    def pending_findings(self, differences):
+        # type: (list[rule.Difference]) -> list[dict[str, t.Any]]
+        """Return the product's own findings against a restart, given the result of pending_differences()."""
         return []
 
     def stored_with_data(self, now):
@@ -336,7 +341,7 @@ class Observer(object):
     def _anonymous(self):
         # type: () -> dict[str, t.Any]
         """Observe the kind anonymous, with a GET of the URL."""
-        path = _path_of(self.params["url"])
+        path = path_of(self.params["url"])
         is_refused = self.status("GET", path) in (401, 403)
         return {"anonymous": {"GET " + path: rule.REFUSED if is_refused else rule.ALLOWED}}
 

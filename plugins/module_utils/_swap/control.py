@@ -42,9 +42,13 @@ class Control(object):
     def server_process(self, service):
         # type: (State) -> t.Optional[Process]
         """Return the listening process, or the service's main process while it is still loading."""
-        listening = self.node.processes.serving(self.node.probe.port)
-        if listening:
-            return listening
+        ports = [self.node.old_probe.port]
+        if self.node.probe.port not in ports:  # a restart can move the server to another one
+            ports.append(self.node.probe.port)
+        for port in ports:
+            listening = self.node.processes.serving(port)
+            if listening:
+                return listening
         if service.pid:
             return self.node.processes.process(service.pid)
         return None

@@ -79,6 +79,12 @@ class ConvertedShards(ModuleResult, total=False):
     notes: list[str]
 
 
+class EndpointInfo(ModuleResult, total=False):
+    """The result of influxdb_endpoint_info."""
+
+    running_http: Facts  # see module_utils/_influxdb/observe/endpoint.py
+
+
 class RestartInfo(ModuleResult, total=False):
     """The result of influxdb_restart_info."""
 

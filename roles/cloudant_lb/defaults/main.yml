@@ -15,3 +15,4 @@ cloudant_lb_stats_backend: ""
 cloudant_lb_ca_path: ""
 cloudant_lb_ready_timeout: 60
 cloudant_lb_failover_timeout: 30
+cloudant_lb_boot_delay: 900

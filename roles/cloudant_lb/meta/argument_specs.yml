@@ -70,6 +70,12 @@ argument_specs:
         description: Seconds to wait for failover, and for failback.
         type: int
         default: 30
+      cloudant_lb_boot_delay:
+        description:
+          - Seconds that keepalived waits for the verification, if the hook while_stopped reboots the balancer or otherwise starts keepalived.
+          - After that it starts by itself, so that the balancer serves even if the controller does not come back. This needs systemd.
+        type: int
+        default: 900
   preflight:
     author: dbfleet contributors
     short_description: Run every check on what was detected

@@ -62,9 +62,7 @@ class Api(QueryReader):
         self._headers.update(basic_auth(params["username"], params["password"]))
         ping = self._probe.request(self._timeout)
         if self._probe.saw_other_certificate:
-            remedy = (
-                "if the file was renewed since the start, restart the service so that it serves the new certificate"
-            )
+            remedy = "if the file was renewed since the start, run the playbook dbfleet.upgrade.restart first"
             raise FleetError("At {0}, {1}".format(self._url, ping.error), remedy=remedy, reason="api-tls")
         if not self._probe.passes(ping):
             raise self._unreachable(describe(ping))

@@ -30,7 +30,7 @@ from ..._version_rules.influxdb import V2, V2_PREFIX
 from ..api.node_client import Api
 from ..formats import meta_file
 from ..formats.shards import survey
-from ..observe import pending
+from ..observe import endpoint, pending
 from ..observe.observer import InfluxdbObserver
 from ..schedule import health
 from ..schedule.outages import Ledger
@@ -73,9 +73,12 @@ def _read_servers(path):
     return servers
 
 
-def describe_server(params, service):
-    # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
-    """Return the settings of the service's next start, its shards, and what its API says. A part that fails has msg."""
+def describe_server(params, service, processes=()):
+    # type: (dict[str, t.Any], dict[str, t.Any], t.Any) -> dict[str, t.Any]
+    """Return the settings of the service's next start, its shards, and what its API says. A part that fails has msg.
+
+    With processes, the API is looked for at their sockets if it is not where the settings say.
+    """
     try:
         environment = settings.next_environment(service)
         config_candidates = settings.config_files(environment)
@@ -100,9 +103,11 @@ def describe_server(params, service):
     else:
         storage_error = "the open files of the service's process cannot be listed"
 
-    server = _query(params, summary)
+    running_http = endpoint.running_http(processes, summary["http"])
+    reached = dict(summary, http=running_http or summary["http"])
+    server = _query(params, reached)
     if "version" in server and _was_edited_since_start(config_path, service["pid"]):
-        changes = pending.of_v2(Api2(_connection(params, summary)), values, environment["PWD"])
+        changes = pending.of_v2(Api2(_connection(params, reached)), values, environment["PWD"])
         server.update(pending=sentences_of(changes), pending_subjects=subjects_of(changes))
     version = server.get("version") or ""
     serves_2x = version.lstrip("v").startswith(V2_PREFIX)
@@ -117,6 +122,7 @@ def describe_server(params, service):
 
     return {
         "settings": dict(summary, config_files=config_candidates),
+        "running_http": running_http,
         "config_path": config_path,
         "has_config": bool(existing_configs) and os.path.getsize(config_path) > 0,
         "use_hashed_tokens": settings.configured_flag("use-hashed-tokens", environment, config_path),
@@ -187,7 +193,7 @@ def _connection(params, summary):
     # type: (dict[str, t.Any], dict[str, t.Any]) -> dict[str, t.Any]
     """Return the parameters of Api2 for a server with this summary of its settings."""
     http = summary["http"]
-    url = "{0}://{1}".format("https" if http["https"] else "http", http["address"])
+    url = endpoint.url_of(http)
     certificate = http["certificate"] if http["https"] else None
     return dict(params, url=url, certificate=certificate, username=None, password=None, bolt_path=summary["bolt_path"])
 

@@ -142,13 +142,14 @@ class Influxdb2Observer(Observer):
         environment = self._next_environment()
         configured = settings.read(program, environment, runtime().account(program, self.service))
         self._read_at_start = settings.config_files(environment)
-        self._read_at_start += [configured.get("tls-cert", ""), configured.get("tls-key", "")]
+        tls_files = [configured[name] for name in ("tls-cert", "tls-key") if configured.get(name)]
+        self._read_at_start += [runtime().layout.host_path(path) for path in tls_files]
         # Early versions do not report their settings. Unless the file has changed, the observation has them.
         reported = now.get("settings", {})
         if self.changed_since_start(self._read_at_start):
             api = Api2(dict(self.params, bolt_path=self._bolt_path))
             reported = api.get("/api/v2/config").get("config", {})
-        return next_start.differences(now, reported, configured, environment["PWD"])
+        return next_start.differences(now, reported, configured, environment["PWD"], self.probe.port)
 
     def files_read_at_start(self):
         # type: () -> list[str]

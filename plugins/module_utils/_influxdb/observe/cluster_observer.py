@@ -130,6 +130,7 @@ class MetaNodeObserver(MemberObserver):
     """Observes a meta node. influxd-meta prints its settings as influxd does, and has no query API."""
 
     api_class = None  # type: t.Any
+    api_section = "[meta] "
 
     def parts(self):
         # type: () -> list[tuple[str, t.Callable[[], dict[str, t.Any]]]]

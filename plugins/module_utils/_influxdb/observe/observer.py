@@ -60,6 +60,8 @@ class InfluxdbObserver(Observer):
     client_kinds = ("administrators",)
     api_class = Api  # type: t.Any
     """The client for queries, or None for a server that takes none."""
+    api_section = "[http] "
+    """Begins the names of the API's settings."""
     explains = True
     """Whether the server plans each continuous query, besides parsing it."""
     reads_across_shards = True
@@ -272,12 +274,19 @@ class InfluxdbObserver(Observer):
 
     def pending_differences(self, now):
         # type: (dict[str, t.Any]) -> list[rule.Difference]
-        from . import pending  # which imports this file
+        from . import pending, shared_secret  # the first imports this file
 
         program = self.params["program"]
         account = runtime().account(program, self.service)
-        self._next = settings.read(program, self.params["config"], self._next_environment(), account)["settings"]
-        return pending.differences_of_v1(now, self._next)
+        config = runtime().config_file(self.params["config"])
+        self._next = settings.read(program, config, self._next_environment(), account)["settings"]
+        uses_https = self._next.get(self.api_section + "https-enabled") == "true"
+        differences = pending.differences_of_v1(now, self._next)
+        differences += pending.tls_differences(now, self.probe.port, uses_https)
+        # Without authentication, the secret admits nobody who is not admitted anyway.
+        if now.get("anonymous", {}).get(settings.QUERY) == rule.REFUSED:
+            differences += shared_secret.differences(self.probe, self._next, self.params["timeout"])
+        return differences
 
     def stored_with_data(self, now):
         # type: (dict[str, t.Any]) -> list[rule.Difference]
@@ -287,8 +296,11 @@ class InfluxdbObserver(Observer):
     def files_read_at_start(self):
         # type: () -> list[str]
         paths = self.config_files()
-        if self._next.get("[http] https-enabled") == "true":
-            paths += [self._next.get("[http] https-" + name, "") for name in ("certificate", "private-key")]
+        for name, value in sorted(self._next.items()):
+            if name.endswith("] https-enabled") and value == "true":
+                prefix = name[: -len("enabled")]
+                tls_files = [self._next.get(prefix + key) for key in ("certificate", "private-key")]
+                paths += [runtime().layout.host_path(path) for path in tls_files if path]
         return paths
 
     def _predict_build(self, program):

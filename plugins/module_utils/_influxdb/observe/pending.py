@@ -26,7 +26,7 @@ from ..._evidence import Remark
 from ..._host import procfs
 from ..._host.paths import list_dir
 from ..._runtime.current import runtime
-from ..._service import rule
+from ..._service import listeners, rule
 from ..._service.observer import concealed
 from ..._version_rules.influxdb import REPORTS_SETTINGS
 from ..formats.shard import present
@@ -140,6 +140,18 @@ def differences_of_v1(now, configured):
         if observed not in (None, next_access[request]):
             differences.append(rule.Difference("anonymous", request, observed, next_access[request]))
     return differences
+
+
+def tls_differences(now, port, uses_https):
+    # type: (dict[str, t.Any], int, bool) -> list[rule.Difference]
+    """Return the difference if the next start turns HTTPS on or off. port: that of the running API."""
+    name = listeners.name_of("TCP", port)
+    is_on = now.get("tls", {}).get(name) in (rule.ON, rule.ALERT)
+    if "tls" not in now or is_on == uses_https:
+        return []
+    if uses_https:
+        return [rule.Difference("tls", name, rule.OFF, rule.ON)]
+    return [rule.Difference("tls", name, rule.ON, rule.OFF)]
 
 
 def listener_differences(running, configured):

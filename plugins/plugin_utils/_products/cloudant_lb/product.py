@@ -18,10 +18,11 @@ from ..._node.product import (
     summary_of,
     swap_footprint,
 )
+from ..._node.restart import HOOK
 from ..._records import Facts
 from ..cloudant.local import installer_footprint
 from .scope import Balancer
-from .steps import change, failover, inspection, plain_restart
+from .steps import change, failover, inspection, keepalived, plain_restart
 
 STOPS_KEEPALIVED = "Stops keepalived during the change, so that another balancer takes the virtual address"
 
@@ -41,6 +42,12 @@ def rollback_footprint(facts: Facts) -> Iterator[str]:
     yield from swap_footprint(facts)
 
 
+def restart_footprint(facts: Facts) -> Iterator[str]:
+    yield STOPS_KEEPALIVED
+    if HOOK in facts.get("fleet_hook_files", ()):
+        yield "Defers the start of keepalived until the verification, with a drop-in and a timer in /etc/systemd/system"
+
+
 def health(node: Facts) -> Health:
     """Judge a running balancer for the playbook status: it must be in service, with a valid configuration."""
     if node["mark"]:
@@ -58,13 +65,13 @@ PRODUCT = Product(
         change.prepare_change,
         failover.stop_watch,
         failover.mark_out_of_service,
-        failover.stop_keepalived,
+        keepalived.stop_keepalived,
         failover.stop_haproxy,
         failover.wait_for_failover,
         failover.require_failover,
         failover.start_haproxy,
         failover.compare_service,
-        failover.start_keepalived,
+        keepalived.start_keepalived,
         failover.wait_for_failback,
         failover.mark_in_service,
         change.stage,
@@ -86,7 +93,7 @@ PRODUCT = Product(
     ),
     footprint=footprint,
     rollback_footprint=rollback_footprint,
-    restart_footprint=lambda _facts: [STOPS_KEEPALIVED],
+    restart_footprint=restart_footprint,
     restarter=Restarter(plain_restart.stop_for_hook, plain_restart.restart_server),
     can_stay_out=lambda _facts, _direction: True,
     has_failed_over=lambda facts: bool(facts.get("cloudant_lb_is_out")),

@@ -37,6 +37,7 @@ class Balancer(ProductScope):
     ca_path = Setting(text)
     ready_timeout = Setting(int)
     failover_timeout = Setting(int)
+    boot_delay = Setting(int)
 
     endpoint = Fact[Facts]({})  # cluster and URLs for the peers, because hostvars lacks play variables
     node = Fact(cast(LbNode, {}))

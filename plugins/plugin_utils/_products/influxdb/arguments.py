@@ -15,7 +15,7 @@ from ..._records import Facts
 from ..._versions import release
 from .records import InfluxNode, Server
 from .unit import WRAPPER
-from .verification import local_url
+from .verification import current_http, local_url
 
 MISREAD_FILES = {
     row.series: cast(Sequence[tuple[str, str]], row.fields["misread_files"])
@@ -100,7 +100,7 @@ def files_of_service(node: Server) -> list[str]:
 
 def ready(node: Server, version: str, timeout: int) -> dict[str, Any]:
     """Return the readiness probe of node_swap for a version."""
-    http = node["settings"]["http"]
+    http = current_http(node)
     probe = {"url": f"{local_url(node)}/ping", "version": version, "timeout": timeout}
     if http["https"]:
         probe["certificate"] = http["certificate"]

@@ -17,6 +17,7 @@ class Server(Node, total=False):
 
     config_path: str
     settings: Any  # see settings.settings(); None if the configuration is unusable
+    running_http: Facts  # until a restart, the API of the running process if it differs from the settings' http
     directories: list[str]  # those that package scripts change
     keeps_unit: bool  # see unit.py
     shards: Facts  # from influxdb_shard_info

@@ -12,13 +12,14 @@ from ..._node.fleet import ProductScope
 from ..._records import Facts, Result
 from ..._records.packages import PackageInfo
 from ..._steps.host import Host
+from ..._steps.modules import INFLUXDB_ENDPOINT_INFO
 from ..._steps.scope import Fact, Setting, flag, text
 from .arguments import left_by_new
 from .indexes import storage
 from .node import extra_queries
 from .records import InfluxNode
 from .settings import PACKAGED_PATH
-from .verification import local_url, paths_of
+from .verification import current_http, local_url, paths_of
 
 
 class InfluxServer(ProductScope):
@@ -78,12 +79,22 @@ class InfluxServer(ProductScope):
     @property
     def local_options(self) -> Facts:
         """The connection options of a module that runs on the node."""
-        http = self.node["settings"]["http"]
+        http = current_http(self.node)
         return {
             "url": local_url(self.node),
             "certificate": http["certificate"] if http["https"] else None,
             **self.login,
         }
+
+    def locate_api(self) -> None:
+        """Before a restart, find the API of the running process, whose configuration may have been edited."""
+        node = self.node
+        if self.fleet.direction != "restart" or not node["settings"] or not node["service"]["active"]:
+            return
+        processes = [{"pid": process["pid"], "service": process["service"]} for process in node["processes"]]
+        http = {key: node["settings"]["http"][key] for key in ("host", "port", "address", "https", "certificate")}
+        found = self.host.call(INFLUXDB_ENDPOINT_INFO, processes=processes, http=http)
+        self.node = {**node, "running_http": found["running_http"]}
 
     @property
     def directories(self) -> Facts:
@@ -136,7 +147,7 @@ class InfluxDB(InfluxServer):
 
     @property
     def api(self) -> Facts:
-        http = self.node["settings"]["http"]
+        http = current_http(self.node)
         if self.api_host:
             host = self.api_host
         elif self.api_delegate == self.host.name:  # the node queries itself
@@ -144,6 +155,8 @@ class InfluxDB(InfluxServer):
         else:
             host = self.host.address
         port = self.api_port or self.fleet.outer_port(http["port"])
+        if port == self.node["settings"]["http"]["port"]:  # which a restart may have yet to open
+            port = http["port"]
         return {"host": host, "port": port, "ssl": http["https"]}
 
     @property

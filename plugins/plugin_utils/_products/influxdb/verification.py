@@ -36,9 +36,14 @@ DAMAGE_REMEDY = (
 )
 
 
+def current_http(node: Server) -> Facts:
+    """Return host, port, address, https and certificate of the API that the server has now."""
+    return node.get("running_http") or node["settings"]["http"]
+
+
 def local_url(node: Server) -> str:
     """Return the URL of the server as seen from its own node."""
-    http = node["settings"]["http"]
+    http = current_http(node)
     scheme = "https" if http["https"] else "http"
     return f"{scheme}://{http['address']}"
 

@@ -56,6 +56,7 @@ def node_record(node_info: Facts, backup_kind: str) -> Node2:
         "config_error": None if saved else v2.get("msg"),
         "config_error_parts": v2.get("msg_parts"),
         "settings": description.get("settings"),
+        "running_http": v2.get("running_http", {}),
         "resume": resume,
         "version": version,
     }

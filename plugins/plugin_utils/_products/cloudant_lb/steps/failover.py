@@ -123,10 +123,6 @@ def _note_in_journal(lb: Balancer) -> None:
     lb.host.call(NODE_JOURNAL, state_dir=fleet.state_dir, run_id=fleet.run.id, **event)
 
 
-def stop_keepalived(lb: Balancer) -> None:
-    lb.host.call("ansible.builtin.service", name=lb.keepalived_service, state="stopped")
-
-
 def stop_haproxy(lb: Balancer) -> None:
     lb.host.call("ansible.builtin.service", name=lb.service, state="stopped")
 
@@ -235,10 +231,6 @@ def _observe_service(lb: Balancer, state: str, backup_dir: str) -> None:
         accept=lb.fleet.accept,
     )
     fail_on(lb.fleet.service.get("objection"))
-
-
-def start_keepalived(lb: Balancer) -> None:
-    lb.host.call("ansible.builtin.service", name=lb.keepalived_service, state="started")
 
 
 def wait_for_failback(lb: Balancer) -> None:

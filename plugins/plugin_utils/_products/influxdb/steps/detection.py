@@ -39,6 +39,7 @@ def detect(db: InfluxDB) -> None:
     )
     live_process.watch(fleet, info["node"])
     db.node = _with_settings(db, info)
+    db.locate_api()
 
     server: Facts = {}
     shards: Facts = {}

@@ -118,7 +118,13 @@ def record_restart_baseline(db: InfluxDB) -> None:
 
 def _swap_options(db: InfluxDB) -> Facts:
     node = db.node
-    options = {"service": db.service, "ready": arguments.ready(node, "", db.ready_timeout)}
+    as_configured = node.copy()
+    as_configured["running_http"] = {}
+    options = {
+        "service": db.service,
+        "ready": arguments.ready(as_configured, "", db.ready_timeout),
+        "rollback_ready": arguments.ready(node, "", db.ready_timeout),  # until the stop
+    }
     if db.uses_snapshot:
         options["snapshot"] = snapshot_option(node, False)
     if not _is_v2(db):
@@ -131,5 +137,7 @@ def stop_for_hook(db: InfluxDB) -> None:
 
 
 def restart_server(db: InfluxDB) -> None:
-    restart.start(db.fleet, posixpath.basename(db.binary), **_swap_options(db))
+    options = _swap_options(db)
+    db.node = {**db.node, "running_http": {}}
+    restart.start(db.fleet, posixpath.basename(db.binary), **options)
     db.fleet.phase_detail = f"{db.fleet.plan_node['to']} serves, down for {outage.describe(db.fleet)}"

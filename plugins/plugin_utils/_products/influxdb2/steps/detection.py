@@ -33,6 +33,7 @@ def detect(db: InfluxDB2) -> None:
         service=db.service,
         token=db.token or None,
         timeout=db.timeout,
+        locates_api=fleet.direction == "restart",
         state_dir=fleet.state_dir,
         wait=fleet.swap_timeout,
     )

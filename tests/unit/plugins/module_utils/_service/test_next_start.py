@@ -10,6 +10,7 @@ import errno
 import json
 import os
 import shutil
+import socket
 import subprocess
 import time
 
@@ -117,6 +118,24 @@ def test_only_a_harmful_difference_is_refused(server, difference, has_peers, ids
 def test_jobs_that_stop_with_their_metadata_need_their_own_decision(server, setting, ids):
     result = server.pending([Difference("settings", setting, "/a", "/b")], jobs={"continuous query hourly": "runs"})
     assert [finding["id"] for finding in result["findings"]] == ids
+
+
+def test_turning_https_off_needs_one_decision(server):
+    differences = [Difference("settings", "[http] https-enabled", "true", "false")]
+    differences.append(Difference("tls", "TCP port 8086", "on", "off"))
+    assert [finding["id"] for finding in server.pending(differences)["findings"]] == ["access-unencrypted"]
+
+
+@pytest.mark.parametrize(("address", "ids"), [("127.0.0.1", ["restart-fails"]), ("127.0.0.2", [])])
+def test_a_new_port_must_be_free(server, address, ids):
+    other = socket.socket()
+    try:
+        other.bind(("127.0.0.1", 0))
+        other.listen(1)
+        opened = Difference("listeners", "TCP port {0}".format(other.getsockname()[1]), None, address)
+        assert [finding["id"] for finding in server.pending([opened])["findings"]] == ids
+    finally:
+        other.close()
 
 
 def test_settings_that_cannot_be_compared_are_no_pass(server):
