@@ -1,6 +1,6 @@
 ---
 major_changes:
-  - The playbook ``restart`` restarts the InfluxDB, CouchDB and HAProxy servers that need it, with the checks of an upgrade.
+  - The playbook ``restart`` restarts the servers that need it, with the checks of an upgrade. It supports all products but InfluxDB 0.7 and 0.8.
     The hook ``fleet_hook_while_stopped`` can update and reboot each host.
 minor_changes:
   - The role ``backup`` works with ``include_role`` in your own play.

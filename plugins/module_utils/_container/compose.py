@@ -254,8 +254,15 @@ class Compose(Definition):
 
     def _is_outdated(self):
         # type: () -> bool
-        """Return whether the container is gone, or has another image than the defined one."""
-        return bool(self.container.inspect().get("Image") != self.image()["Id"])
+        """Return whether the container is gone, has another image than the defined one, or is to get other settings."""
+        described = self.container.inspect()
+        if described and described["Id"] == self.container.selection.get("outdated_id"):
+            return True
+        return bool(described.get("Image") != self.image()["Id"])
+
+    def keeps_container(self):
+        # type: () -> bool
+        return True
 
     def stop_command(self, seconds):
         # type: (int) -> list[str]

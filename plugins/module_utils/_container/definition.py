@@ -142,6 +142,11 @@ class Definition(object):
         """Return the networks that must exist before a start. connected: those of an earlier container."""
         return connected
 
+    def keeps_container(self):
+        # type: () -> bool
+        """Return whether the same container runs after a stop and a start, if it has the defined image and settings."""
+        return False
+
     def stop_command(self, seconds):
         # type: (int) -> list[str]
         return list(self.engine.command(["stop", "-t", str(seconds), self.container.name]))

@@ -146,7 +146,7 @@ def _starting_unit(described, bound):
 def _add_definition(container, params, result):
     # type: (Container, dict[str, t.Any], dict[str, t.Any]) -> None
     """Add what the definition names and would create, or the obstacle that prevents knowing it."""
-    result.update(obstacle="", reference="", edits=[], image_variables=[])
+    result.update(obstacle="", reference="", edits=[], image_variables=[], is_kept=False, changes_image=False)
     result.update(pending=[], pending_others=[], pending_defaults=[], pending_variables=[], not_compared="")
     try:
         _read_definition(container, params, result)
@@ -170,10 +170,21 @@ def _read_definition(container, params, result):
         differences.values[comparison.IMAGE] = "{0} -> {1}".format(image_of(definition.described), reference)
     _add_differences(definition, differences, result)
     container.selection["expected"] = differences.acceptable + definition.follows_image()
+    _add_restart(container, definition, differences, result)
     if params["image"]:
         target = parse(params["image"]).spelled_like(parse(reference))
         result["edits"] = sorted(definition.edits(str(target)))
     result["image_variables"] = definition.image_variables()
+
+
+def _add_restart(container, definition, differences, result):
+    # type: (Container, Definition, comparison.Differences, dict[str, t.Any]) -> None
+    """Add whether a restart would keep the container and its image."""
+    if differences.acceptable:
+        container.selection["outdated_id"] = definition.described["Id"]
+    result["is_kept"] = definition.keeps_container() and not differences.acceptable
+    may_pull_another = definition.pulls and not parse(definition.reference()).is_fixed
+    result["changes_image"] = may_pull_another or definition.image().get("Id") != container.selection["image"]
 
 
 def _add_differences(definition, differences, result):

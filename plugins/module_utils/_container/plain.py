@@ -116,6 +116,10 @@ class Plain(Definition):
         """Return the successor's description, or {} if there is none."""
         return dict(self.engine.inspect("container", self._successor_name))
 
+    def keeps_container(self):
+        # type: () -> bool
+        return not self.described["HostConfig"].get("AutoRemove")
+
     def _next_to_start(self):
         # type: () -> dict[str, t.Any]
         return self._successor() or self.container.described().container

@@ -16,6 +16,7 @@ from .._errors import FleetError
 from .._host.store import read_json
 from .._runtime.container import Container  # noqa: F401
 from .._runtime.layout import Layout  # noqa: F401
+from .images import save_container
 from .manager import ImageManager
 from .ownership import Ownership
 from .service import EngineService, Processes, UnitService
@@ -61,6 +62,27 @@ def parts(container, parameters, log):
     new_path = parameters["package"]["path"] if parameters["package"] else ""
     packages = ImageManager(container, parameters["id"], new_path, parameters["rollback_package"]["path"])
     prepare = functools.partial(_prepare_owner_change, container, packages, parameters)
+    return _parts(container, parameters, packages, log, prepare)
+
+
+def for_restart(container, parameters, log):
+    # type: (t.Any, dict[str, t.Any], t.Any) -> tuple[dict[str, t.Any], tuple[t.Any, ImageManager, Processes]]
+    """Return the options of node_swap and the result of parts() for a restart, which has no staged image."""
+    options = dict(parameters, service="container-" + container.name)
+    if parameters["storage"]:
+        options["storage"] = dict(parameters["storage"], compaction_guard=False)
+    packages = ImageManager(container, parameters["id"], "", "")
+
+    def prepare():
+        # type: () -> t.Callable[[], None]
+        save_container(container)  # with which a later run finds it, if it is stopped or gone by then
+        return lambda: None
+
+    return options, _parts(container, options, packages, log, prepare)
+
+
+def _parts(container, parameters, packages, log, prepare):
+    # type: (t.Any, dict[str, t.Any], ImageManager, t.Any, t.Any) -> tuple[t.Any, ImageManager, Processes]
     unit = container.selection["unit"]
     service_class = UnitService if unit else EngineService
     service = service_class(unit or parameters["service"], container, packages, log, prepare)

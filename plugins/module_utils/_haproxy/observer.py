@@ -132,7 +132,7 @@ class HaproxyObserver(Observer):
     def pending_differences(self, now):
         # type: (dict[str, t.Any]) -> list[rule.Difference]
         """Return how the TCP ports, their TLS and the statistics' login would change, as far as the text settles it."""
-        if "listeners" not in now or not self.changed_since_start(self.config_files()):
+        if "listeners" not in now or not self.start_files(self.config_files()).changed():
             return []
         sections = self._sections()
         if not sections:
@@ -175,7 +175,7 @@ class HaproxyObserver(Observer):
     def pending_findings(self, differences):
         # type: (list[rule.Difference]) -> list[dict[str, t.Any]]
         """Return the error if the run could not read the statistics, with which it verifies the balancer."""
-        if not self.changed_since_start(self.config_files()):
+        if not self.start_files(self.config_files()).changed():
             return []
         page = self._next_statistics_page()
         if not page or not protection.refuses(page, self.params["username"] or "", self.params["password"] or ""):

@@ -643,6 +643,28 @@ class Sysv(object):
         """Do nothing: without systemd, a process of its own session outlives the login."""
 
 
+class Runit(Sysv):
+    """A service that runit supervises, as Cloudant Local's. runit starts it again unless sv has stopped it. It is not held."""
+
+    def __init__(self, name, launch, finish, run=run_command):
+        # type: (str, t.Callable[[list[str]], t.Any], t.Callable[[t.Any, float], t.Optional[int]], t.Callable[..., Result]) -> None
+        super(Runit, self).__init__(name, launch, finish, run)
+        self._script = ScriptHold("")
+
+    def _command(self, action):
+        # type: (str) -> list[str]
+        return ["sv", "-w", str(int(STOP_LIMIT)), action, service_info.RUNIT + self.name]
+
+    def state(self):
+        # type: () -> State
+        pid = service_info.runit_pid(self.name, self._run) or 0
+        return State(running=bool(pid), failed=False, restarting=False, pid=pid, starting=False)
+
+    def start(self):
+        # type: () -> t.Any
+        return self._launch(self._command("start"))
+
+
 def sysv_state(status):
     # type: (Result) -> State
     """Return the state that the result of a status command describes. Only whether the service runs is known."""
@@ -663,5 +685,7 @@ def _require_stopped(name, code):
 def manager(name, launch, finish, run=run_command, systemd="/run/systemd/system"):
     # type: (str, t.Callable[[list[str]], t.Any], t.Callable[[t.Any, float], t.Optional[int]], t.Callable[..., Result], str) -> t.Any
     """Return the service manager that runs this node."""
+    if service_info.is_supervised(name):
+        return Runit(name, launch, finish, run)
     kind = Systemd if os.path.isdir(systemd) else Sysv
     return kind(name, launch, finish, run)

@@ -59,7 +59,7 @@ def init_system(run, root=""):
 def service(name, init, processes, run, root=""):
     # type: (str, str, list[dict[str, t.Any]], t.Callable[[list[str]], t.Any], str) -> dict[str, t.Any]
     """Describe a service of the init system or of runit. User and group are None if unknown."""
-    if os.path.isdir(root + RUNIT + name + "/supervise"):
+    if is_supervised(name, root):
         return runit_service(name, processes, run, root)
     by_script = script_service(name, processes, run, root)
     if init != "systemd":
@@ -164,13 +164,24 @@ def script_service(name, processes, run, root=""):
     }
 
 
+def is_supervised(name, root=""):
+    # type: (str, str) -> bool
+    """Return whether a service is one of runit."""
+    return os.path.isdir(root + RUNIT + name + "/supervise")
+
+
+def runit_pid(name, run):
+    # type: (str, t.Callable[[list[str]], t.Any]) -> t.Optional[int]
+    # For example: "run: /etc/sv/cloudant: (pid 812) 45s; run: log: ..."
+    running = re.match(r"run: \S+: \(pid (\d+)\)", run(["sv", "status", RUNIT + name]).out)
+    return int(running.group(1)) if running else None
+
+
 def runit_service(name, processes, run, root=""):
     # type: (str, list[dict[str, t.Any]], t.Callable[[list[str]], t.Any], str) -> dict[str, t.Any]
     """Describe a service that runit supervises, as Cloudant Local's."""
     directory = RUNIT + name
-    # For example: "run: /etc/sv/cloudant: (pid 812) 45s; run: log: ..."
-    running = re.match(r"run: \S+: \(pid (\d+)\)", run(["sv", "status", directory]).out)
-    main_pid = int(running.group(1)) if running else None
+    main_pid = runit_pid(name, run)
     user = _process_value(processes, main_pid, "user")
     return dict(
         NO_SERVICE,

@@ -6,9 +6,11 @@
 
 What cannot be read raises FleetError, and never counts as unchanged.
 
-After the clock was set back, a file's change time can be in the future, and does not show whether it precedes a start.
-Such a file counts as changed. A sighting records which processes ran while the file already had that change time: any
-other process has started later, and has read it.
+A file counts as changed if its change time is later than the server's start. Two cases would then never end: after the
+clock was set back, that time is in the future; and a container's entry point, or the server itself, may write a file again
+after each start. So a restart keeps a sighting of each file: its change time, its digest, and the processes that ran then.
+Any other process has started later. It has read a file that still has that change time. If it is the one that the restart
+has started, it has also read a file that still has that digest.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -18,11 +20,10 @@ __metaclass__ = type
 import errno
 import os
 import re
-import time
 
 from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
-from . import procfs
+from . import files, procfs
 
 CLOCK_SLACK = 0.02
 """Seconds. A process's start is known to one clock tick."""
@@ -58,36 +59,65 @@ def _maps(pid):
     return str(maps)
 
 
-def changed_files(paths, pid, sightings=None):
-    # type: (t.Sequence[str], int, t.Optional[dict[str, t.Any]]) -> list[str]
-    """Return the files that may have been written or replaced after a process started. sightings: see new_sightings()."""
-    process = _process(pid)
-    changed = []
-    for path, changed_at in sorted(_change_times(paths).items()):
-        is_later = changed_at > process.started + CLOCK_SLACK
-        if is_later and not _has_read(process, changed_at, (sightings or {}).get(path)):
-            changed.append(path)
-    return changed
+def file_digests(path):
+    # type: (str) -> list[str]
+    return [files.digest_of(path)]
 
 
-def new_sightings(paths, pids, earlier):
-    # type: (t.Sequence[str], t.Sequence[int], dict[str, t.Any]) -> dict[str, t.Any]
-    """Return by path the sightings to keep for the next run. pids: the server's processes, oldest first."""
-    processes = [_process(pid) for pid in pids]
-    sightings = {}
-    for path, changed_at in _change_times(paths).items():
-        if _has_read(processes[-1], changed_at, earlier.get(path)):
-            sightings[path] = earlier[path]
-        elif changed_at > time.time():
-            sightings[path] = {"changed_at": changed_at, "running": [_identity(process) for process in processes]}
-    return sightings
+class StartFiles(object):
+    """The files that a server reads at its start.
 
+    paths: where each is, by its name. pids: the server's processes, oldest first. sightings: those of the last restart.
+    restarted_at: when that restart had started the server, or 0.
+    digests_of: returns a file's digest for a sighting, and then any others that count as the same content.
+    """
 
-def _has_read(process, changed_at, sighting):
-    # type: (procfs.Process, float, t.Optional[dict[str, t.Any]]) -> bool
-    if not sighting or sighting["changed_at"] != changed_at:
-        return False
-    return _identity(process) not in sighting["running"]
+    def __init__(self, paths, pids, sightings, restarted_at, digests_of=file_digests):
+        # type: (dict[str, str], t.Sequence[int], dict[str, t.Any], float, t.Callable[[str], list[str]]) -> None
+        self._paths = paths
+        self._processes = [_process(pid) for pid in pids]
+        self._newest = self._processes[-1]  # a reload replaces some processes, and those have read the files again
+        self._sightings = sightings
+        self._restarted_at = restarted_at
+        self._digests_of = digests_of
+        self._change_times = _change_times(paths)
+
+    def changed(self):
+        # type: () -> list[str]
+        """Return the names of those that the server may not have read as they are now."""
+        start = self._newest.started + CLOCK_SLACK
+        later = [name for name, changed_at in sorted(self._change_times.items()) if changed_at > start]
+        return [name for name in later if not self._was_sighted(name)]
+
+    def new_sightings(self):
+        # type: () -> dict[str, t.Any]
+        """Return by name what a restart has to keep for later runs."""
+        running = [_identity(process) for process in self._processes]
+        sightings = {}
+        for name, changed_at in self._change_times.items():
+            if self._was_sighted(name):  # this run may end before its stop
+                running_then = self._sightings[name]["running"]
+            else:
+                running_then = running
+            sightings[name] = {"changed_at": changed_at, "digest": self._digests(name)[0], "running": running_then}
+        return sightings
+
+    def _was_sighted(self, name):
+        # type: (str) -> bool
+        """Return whether a file was the same before the newest process started."""
+        sighting = self._sightings.get(name)
+        if not sighting or _identity(self._newest) in sighting["running"]:
+            return False
+        if sighting["changed_at"] == self._change_times[name]:
+            return True
+        return self._newest.started <= self._restarted_at and sighting["digest"] in self._digests(name)
+
+    def _digests(self, name):
+        # type: (str) -> list[str]
+        try:
+            return self._digests_of(self._paths[name])
+        except EnvironmentError as error:
+            raise FleetError("{0} cannot be read: {1}".format(name, error.strerror))
 
 
 def _identity(process):
@@ -104,17 +134,17 @@ def _process(pid):
 
 
 def _change_times(paths):
-    # type: (t.Sequence[str]) -> dict[str, float]
-    """Return when each regular file was last changed. An optional file may be absent."""
+    # type: (dict[str, str]) -> dict[str, float]
+    """Return by name when each regular file was last changed. An optional file may be absent."""
     times = {}
-    for path in set(paths):
+    for name, path in paths.items():
         try:
             # A copy keeps its modification time, and a renewed certificate may only get a new link.
             changed_at = max(os.stat(path).st_ctime, os.lstat(path).st_ctime)
         except OSError as error:
             if error.errno in _ABSENT:
                 continue
-            raise FleetError("The change time of {0} cannot be read: {1}".format(path, error.strerror))
+            raise FleetError("The change time of {0} cannot be read: {1}".format(name, error.strerror))
         if os.path.isfile(path):
-            times[path] = changed_at
+            times[name] = changed_at
     return times

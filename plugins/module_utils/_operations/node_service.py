@@ -64,7 +64,13 @@ ARGUMENTS = {
     "restarted": {"type": "bool", "default": False},  # without a swap; a missing baseline is then an objection
     "mixed_versions": {"type": "bool", "default": False},  # a failed read of a peer's shards is then only unchecked
     "has_peers": {"type": "bool", "default": False},  # for the state pending
-    "sightings": {"type": "dict", "default": {}},  # for the state pending: that result of an earlier restart
+    "last_restart": {  # for the state pending
+        "type": "dict",
+        "options": {
+            "sightings": {"type": "dict", "required": True},  # that result of its preflight
+            "record": {"type": "path", "required": True},  # the file that it has written last, once the server was up
+        },
+    },
     "was_edited": {"type": "bool", "default": False},  # for the state recorded: the restart is to apply edits
     "timeout": {"type": "int", "default": 30},
     "backup_dir": {"type": "path"},

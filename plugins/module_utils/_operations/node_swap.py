@@ -198,7 +198,12 @@ def _restart(parameters):
     if parameters["state"] == restart.CLEARED:
         restart.clear(store, parameters["id"], _remove_snapshots)
         return {"changed": True, "finished": True}
-    node = node_from(parameters, store.log)
+    container_parts = None
+    if runtime().selection:
+        from .._container import swap as container
+
+        parameters, container_parts = container.for_restart(runtime(), parameters, store.log)
+    node = node_from(parameters, store.log, container_parts)
     _changes, snapshots = _snapshots(parameters, store, node)
     control = Control(node, _hooks(parameters, store, node))
     return unless_failed(restart.Restart(parameters, control, store, snapshots, detach).perform(parameters["wait"]))

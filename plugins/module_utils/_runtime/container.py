@@ -223,6 +223,13 @@ class Container(Host):
         default = self.layout.host_path(DEFAULT_CONFIG)
         return default if os.path.exists(default) else os.devnull
 
+    def live_path(self, path):
+        # type: (str) -> str
+        server = self.server()
+        if self.layout.is_mounted(path) or not server:
+            return self.layout.resolve(path)
+        return view.inside(view.root_of(server.pid), self.layout.server_path(path))  # the view has only a copy
+
     def output(self, since):
         # type: (float) -> list[str]
         """Return the last lines of the container's log since a time; none if the engine fails to print them."""

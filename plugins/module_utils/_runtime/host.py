@@ -116,6 +116,11 @@ class Host(object):
         """Return a function like run_command() for the installed programs, which may write to a directory."""
         return run_command
 
+    def live_path(self, path):
+        # type: (str) -> str
+        """Return where the host reaches the server's own file, given a result of layout.host_path()."""
+        return path
+
     def launcher(self, program, user, service):
         # type: (str, str, t.Optional[str]) -> t.Any
         """Return the Launcher for an installed program, or for a result of program_of()."""

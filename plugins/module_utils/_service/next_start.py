@@ -51,10 +51,9 @@ def pending(observer_class, params, _check_mode):
     differences = attempt(lambda: observer.pending_differences(now), [])
     files = observer.files_read_at_start() + _unit_files(observer)
     pids = [process["pid"] for process in observer.processes]
-    changed = attempt(lambda: observer.changed_since_start(files), [])
+    changed = attempt(lambda: observer.start_files(files).changed(), [])
     replaced = attempt(lambda: staleness.replaced_files(pids), [])
-    earlier_sightings = params.get("sightings") or {}
-    sightings = attempt(lambda: staleness.new_sightings(files, pids, earlier_sightings), earlier_sightings)
+    sightings = attempt(lambda: observer.start_files(files).new_sightings(), {})
 
     reasons = _reasons(differences, changed, replaced)
     findings = _findings(differences, params["has_peers"])
@@ -121,14 +120,18 @@ def _findings(differences, has_peers):
     if has_peers:
         isolating = [setting for setting in settings if _CONNECTS_PEERS.match(setting.name)]
         if isolating:
-            message = "After its restart, the node could not rejoin its cluster: " + _listed(isolating)
-            remedy = "undo that. Such a change needs a stop of the whole cluster"
-            findings.append(finding("restart-isolates", "error", message, remedy))
+            findings.append(isolation_finding(isolating))
     else:  # the shard maps name the node
         hiding += [setting for setting in settings if _ERLANG_NAME.match(setting.name)]
     if hiding:
         findings.append(_blocker(DATA_HIDDEN, "The server would no longer serve its data", hiding, "undo that"))
     return findings
+
+
+def isolation_finding(differences):
+    # type: (list[rule.Difference]) -> dict[str, t.Any]
+    message = "After its restart, the node could not rejoin its cluster: " + _listed(differences)
+    return finding("restart-isolates", "error", message, "undo that. Such a change needs a stop of the whole cluster")
 
 
 def _port_conflicts(differences, pids):

@@ -142,11 +142,19 @@ class Observer(object):
         """Return the files whose edits pending_differences() may miss. Call that first."""
         return self.config_files()
 
-    def changed_since_start(self, paths):
-        # type: (t.Sequence[str]) -> list[str]
-        """Return those files that the running server may not have read. Raises FleetError."""
-        # A reload replaces some processes, and those have read the files again.
-        return staleness.changed_files(paths, self.processes[-1]["pid"], self.params.get("sightings"))
+    def start_files(self, paths):
+        # type: (t.Sequence[str]) -> staleness.StartFiles
+        """Return some files that the server reads at its start, to find their edits. Raises FleetError."""
+        by_name = {runtime().layout.server_path(path): runtime().live_path(path) for path in paths}
+        pids = [process["pid"] for process in self.processes]
+        earlier = self.params.get("last_restart") or {"sightings": {}, "record": ""}
+        restarted_at = os.path.getmtime(earlier["record"]) if os.path.exists(earlier["record"]) else 0.0
+        return staleness.StartFiles(by_name, pids, earlier["sightings"], restarted_at, self.content_digests)
+
+    def content_digests(self, path):
+        # type: (str) -> list[str]
+        """See the parameter digests_of of StartFiles."""
+        return staleness.file_digests(path)
 
     def test_start(self):
         # type: () -> str

@@ -27,6 +27,8 @@ from .._node.product import StartNeeds
 from .._records import Facts, Finding
 from .._records.container import Container
 
+_OF_A_NEW_CONTAINER = ("container-edited", "container-identity", "container-defaults")
+
 
 def without_package(node: Facts) -> list[Finding]:
     """Return the finding for a host that has its server only in a container."""
@@ -72,6 +74,18 @@ def of_container(container: Container, kept: StartNeeds, is_clustered: bool) -> 
         *_check_moving_tag(container),
         *container_clients.findings(container),
     ]
+
+
+def for_restart(container: Container, findings: Sequence[Finding]) -> list[Finding]:
+    """Adapt the result of of_container() to a restart, which keeps the image, and the container if it can."""
+    adapted = list(findings)
+    if container["is_kept"]:
+        adapted = [entry for entry in findings if entry["id"] not in _OF_A_NEW_CONTAINER]
+    if container["changes_image"]:
+        message = f"The next start may run another image than now, because the definition has {container['reference']}"
+        remedy = "name the running image by its digest or full version, or change it with an upgrade"
+        adapted.append(finding("container-pending", "error", message, remedy))
+    return adapted
 
 
 def _storage_problems(layout: Layout, kept: StartNeeds) -> dict[str, str]:

@@ -15,13 +15,13 @@ from collections.abc import Callable
 from typing import Any
 
 from ...module_utils._errors import FleetError
-from ...module_utils._evidence import DATA_HIDDEN
+from ...module_utils._evidence import DATA_HIDDEN, not_checked
 from ...module_utils._host import restart_record
 from ...module_utils._release import canonical
 from ...module_utils._service.rule import UNOBSERVED
 from .._records import Facts, Finding, Result
 from .._records.change import Verification
-from .._steps.modules import NODE_INFO
+from .._steps.modules import NODE_CONTAINER, NODE_INFO
 from .._versions import same
 from . import live_process, packages
 from .changes import read_note, swaps
@@ -58,21 +58,23 @@ def is_unfinished(fleet: Fleet) -> bool:
     """Return whether an earlier restart has stopped the server or taken it out of service, and was not verified."""
     own_id = change_id(fleet)
     for name, entry in _open_entries(fleet).items():
-        if own_id in (name, entry.get("id"), entry.get("backup_id")):
+        if own_id in (name, entry.get("id"), entry.get("backup_id"), entry.get("change")):
             return True
     return False
 
 
-def decide(fleet: Fleet, inspect: Callable[..., Facts] | None) -> bool:
+def decide(fleet: Fleet, inspect: Callable[..., Facts] | None, read_version: Callable[[], str] | None = None) -> bool:
     """Return whether the node is to be restarted, and add the findings against that.
 
     inspect(**options) calls node_service for the state pending. It is None if the server does not respond.
+    read_version() returns the installed version, if that is not the one of the package.
     """
     service = role_record(fleet.variables)["service"]
     note = _read_note(fleet)
     sightings = note.get("sightings", {})
-    pending = inspect(sightings=sightings) if inspect else {}
-    reasons = [*pending.get("reasons", ()), *_unit_reasons(service)]
+    last_restart = {"sightings": sightings, "record": restart_record.swap_path(fleet.state_dir, change_id(fleet))}
+    pending = inspect(last_restart=last_restart) if inspect else {}
+    reasons = [*pending.get("reasons", ()), *_unit_reasons(service), *_definition_reasons(fleet)]
     findings = pending.get("findings", [])
     hides_data = any(entry["id"] == DATA_HIDDEN for entry in findings)
     if is_unfinished(fleet) and note.get("hides_data"):  # the server may already use the other directories
@@ -96,7 +98,7 @@ def decide(fleet: Fleet, inspect: Callable[..., Facts] | None) -> bool:
     if reasons and not fleet.has_finding("restart-prevented"):
         fleet.findings += of_unit(service)
     if fleet.is_interrupted:
-        fleet.findings += _version_findings(fleet, fleet.state["installed"])
+        fleet.findings += _version_findings(fleet, read_version() if read_version else fleet.state["installed"])
     return bool(reasons)
 
 
@@ -106,6 +108,15 @@ def _unit_reasons(service: Facts) -> list[str]:
     if all(subject.startswith("edited|") for subject in restart.get("subjects", ())):
         return []
     return [f"The service differs from its unit: {'; '.join(restart['differs'])}"]
+
+
+def _definition_reasons(fleet: Fleet) -> list[str]:
+    if not fleet.runtime:
+        return []
+    differences = fleet.runtime["pending"] + fleet.runtime["pending_others"]
+    if not differences:
+        return []
+    return [f"The container differs from its definition: {', '.join(differences)}"]
 
 
 def _requested_reasons(fleet: Fleet) -> list[str]:
@@ -125,6 +136,11 @@ def add_start_problem(fleet: Fleet, problem: str) -> None:
     if problem:
         others = [entry for entry in fleet.findings if entry["id"] != UNOBSERVED]
         fleet.findings = [*others, _start_finding(problem)]
+
+
+def untested_start(cause: str) -> Finding:
+    """Return the warning for a product of which no second server can be started."""
+    return not_checked("on a test server whether the server starts again", cause)
 
 
 def require_start(fleet: Fleet, problem: str) -> None:
@@ -207,11 +223,14 @@ def record_hook(fleet: Fleet, error: str = "") -> None:
         _write_note(fleet)
 
 
-def start(fleet: Fleet, program: str, **options: Any) -> None:
-    """Restart the server, or start it after the hook. Fails if its version has changed, unless that is accepted."""
+def start(fleet: Fleet, read_version: Callable[[], str], **options: Any) -> None:
+    """Restart the server, or start it after the hook. Fails if its version has changed, unless that is accepted.
+
+    read_version() returns the version that is installed by now. options: those of node_swap.
+    """
     findings = []
     if fleet.runs_stop_hook or fleet.restart["is_unfinished"]:
-        installed = _installed_version(fleet, program)
+        installed = read_version()
         findings = _version_findings(fleet, installed)
         fleet.findings += [entry for entry in findings if entry not in fleet.findings]
         if findings:
@@ -220,7 +239,12 @@ def start(fleet: Fleet, program: str, **options: Any) -> None:
     require_no_blockers(fleet, findings)
 
 
-def _installed_version(fleet: Fleet, program: str) -> str:
+def installed_version(fleet: Fleet, program: str) -> str:
+    """Return the version of the server's package or archive, or of the image that its container's definition names."""
+    if fleet.runtime:
+        name = fleet.runtime["selection"]["name"]
+        container = fleet.host.call(NODE_CONTAINER, name=name, survey=False, state_dir=fleet.state_dir)
+        return canonical(container["selection"]["version"])
     node = role_record(fleet.variables)
     names = {"package": node["package"]["name"], "program": program, "service": node["service"]["name"]}
     info = fleet.host.call(NODE_INFO, **names, state_dir=fleet.state_dir, survey=False)

@@ -188,7 +188,7 @@ class Service(ModuleResult, total=False):
     change_subjects: list[str]
     reasons: list[str]  # for a restart
     is_complete: bool  # nothing was left out of those
-    sightings: Facts  # of the files whose change time is in the future
+    sightings: Facts  # of the files that the server reads at its start
     problem: str  # of a test start
 
 

@@ -18,6 +18,7 @@ class ContainerSelection(TypedDict, total=False):
     name: str
     program: str
     package: str  # the name that the server has as a package
+    version: str  # of the image that the definition names
     root: str  # the directory with the host's copy of the container's configuration
     mounts: list[Facts]
     files: list[str]  # those that define the container
@@ -49,6 +50,8 @@ class ContainerResult(ModuleResult, total=False):
     pending_defaults: list[str]
     pending_variables: list[str]
     not_compared: str
+    is_kept: bool  # a restart starts the same container again
+    changes_image: bool  # the next start may run another image
     image_variables: list[str]
     edited: list[str]
     changing: ChangingIdentity

@@ -142,6 +142,16 @@ argument_specs:
     description:
       - Changes nothing.
     options: *options
+  baseline:
+    author: dbfleet contributors
+    short_description: Record the state that a restart is compared with
+    description: Fails before the stop if the server would not start with its configuration.
+    options: *options
+  restart:
+    author: dbfleet contributors
+    short_description: Restart the server, with the hook while_stopped
+    description: Sets C(fleet_swap). Fails if the hook has changed the version.
+    options: *options
   upgrade:
     author: dbfleet contributors
     short_description: Install the new version and wait for the node to rejoin the cluster

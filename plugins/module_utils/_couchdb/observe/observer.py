@@ -129,6 +129,30 @@ class CloudantObserver(Observer):
             settings = {name: value for name, value in settings.items() if name in self.baseline["settings"]}
         return {"settings": settings, "administrators": _administrators(configured)}
 
+    def _saved_settings(self):
+        # type: () -> Settings
+        return ini.effective([live_file.read(path) for path in config.ini_files(self.etc)], self.client.api())
+
+    def pending_differences(self, now):
+        # type: (Json) -> list[rule.Difference]
+        from . import cloudant_start  # other runs do not compile it
+
+        saved = Server(self._saved_settings(), self.client.api())
+        will_be_open = {"GET " + path: _is_open(path, saved) for path in PUBLIC_PATHS}
+        return cloudant_start.differences(now, saved.settings, will_be_open, self.etc, self.processes[0]["pid"])
+
+    def files_read_at_start(self):
+        # type: () -> list[str]
+        return config.ini_files(self.etc) + [os.path.join(self.etc, "vm.args")]
+
+    def content_digests(self, path):
+        # type: (str) -> list[str]
+        from . import cloudant_start
+
+        if not path.endswith(".ini"):
+            return super(CloudantObserver, self).content_digests(path)
+        return cloudant_start.digests(ini.effective([live_file.read(path)], self.client.api()))
+
     def _anonymous(self):
         # type: () -> Json
         return {"anonymous": {"GET " + path: self._anonymous_access(path) for path in ANONYMOUS_PATHS}}

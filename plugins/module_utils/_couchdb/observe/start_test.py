@@ -15,9 +15,11 @@ __metaclass__ = type
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._host import execution, files, links, procfs
 from ..._host.job import finish
-from ..._runtime.host import Launcher, Limits
+from ..._runtime.current import runtime
+from ..._runtime.host import Limits
 from ..._service.observer import SECRET_NAME
 from ..config import erlang, live_file
 
@@ -53,24 +55,38 @@ def problem(pid, etc, settings):
     environ = {name: value for name, value in environ.items() if name in erlang.INHERITED}
     root = os.path.normpath(procfs.flag_value(running, "root"))
     program = os.path.join(environ.get("BINDIR", root), "erlexec")
-    launcher = Launcher(program, procfs.user_name(procfs.account_of(pid)[0]), procfs.service_unit(pid))
+    launcher = runtime().launcher(program, procfs.user_name(procfs.account_of(pid)[0]), procfs.service_unit(pid))
     home = execution.shared_temporary_directory("dbfleet-rehearsal-")
     try:
         last_ini = os.path.join(home, "test.ini")
         live_file.create(last_ini, _isolating_text(home, settings))
-        for path in (last_ini, home):
+        ini_files = _reachable(erlang.ini_files(etc, running), home)
+        for path in links.tree(home):
             os.chown(path, launcher.account.uid, launcher.account.gid)
         # Relative paths in the ini files begin at the root.
         argv = ["sh", "-c", 'cd "$0" && exec "$@"', root, program, "-noinput"]
         argv += _own_arguments(live_file.read(os.path.join(etc, "vm.args")))
         for flag in ("boot", "config"):
             argv += ["-" + flag, procfs.flag_value(running, flag)]
-        argv += ["-couch_ini"] + erlang.ini_files(etc, running) + [last_ini]
+        argv += ["-couch_ini"] + ini_files + [last_ini]
         argv += ["-eval", 'io:format("~n{0}~n"), halt().'.format(STARTED)]
         environ.update(HOME=home, ERL_CRASH_DUMP_SECONDS="0")
         return _outcome(launcher, home, argv, environ, settings)
     finally:
         files.remove_entry(home)
+
+
+def _reachable(ini_files, home):
+    # type: (list[str], str) -> list[str]
+    """Return the files, with a copy in place of each that only the server's own container has."""
+    paths = []
+    for number, path in enumerate(ini_files):
+        if runtime().layout.is_mounted(path) or not os.path.exists(path):
+            paths.append(path)
+        else:
+            paths.append(os.path.join(home, "{0}.ini".format(number)))
+            live_file.create(paths[-1], live_file.read(path))
+    return paths
 
 
 def _isolating_text(home, settings):
@@ -95,12 +111,14 @@ def _own_arguments(vm_args):
 
 
 def _outcome(launcher, home, argv, environ, settings):
-    # type: (Launcher, str, list[str], dict[str, str], dict[tuple[str, str], str]) -> str
+    # type: (t.Any, str, list[str], dict[str, str], dict[tuple[str, str], str]) -> str
     """Run the server until it exits, and return its problem or ""."""
     log = os.path.join(home, "log")
     with links.create(log) as output:
         process = launcher.start(home, argv, environ, output, Limits(seconds=SECONDS, memory=0))
     code = finish(process, 2 * SECONDS)
+    if code is None:  # a container has no time limit of its own
+        process.kill()
     lines = [line.strip() for line in procfs.read_text(log).splitlines() if line.strip()]
     if STARTED in lines:
         return ""

@@ -146,7 +146,7 @@ class Influxdb2Observer(Observer):
         self._read_at_start += [runtime().layout.host_path(path) for path in tls_files]
         # Early versions do not report their settings. Unless the file has changed, the observation has them.
         reported = now.get("settings", {})
-        if self.changed_since_start(self._read_at_start):
+        if self.start_files(self._read_at_start).changed():
             api = Api2(dict(self.params, bolt_path=self._bolt_path))
             reported = api.get("/api/v2/config").get("config", {})
         return next_start.differences(now, reported, configured, environment["PWD"], self.probe.port)

@@ -19,8 +19,10 @@ from ..._version_rules.influxdb import REPORTS_SETTINGS
 from ..api.metadata import INTERNAL
 from ..api.node_client import Api
 from ..api.query import repeated
+from ..server import settings
 from .observer import InfluxdbObserver
 
+MEMBER_ADDRESSES = ("bind-address", "[http] bind-address", "[meta] bind-address", "[meta] http-bind-address")
 KNOWN_SHARDS = 100
 """The number of shards by which a cluster is recognized after the change."""
 DIGEST_LENGTH = 16
@@ -40,6 +42,22 @@ class MixedClusterApi(Api):
 
 class MemberObserver(InfluxdbObserver):
     """What data nodes and meta nodes share."""
+
+    def pending_findings(self, differences):
+        # type: (list[rule.Difference]) -> list[dict[str, t.Any]]
+        """Return the error if the other members, which keep its addresses and scheme, would no longer reach the node."""
+        from ..._service import next_start  # other runs do not compile it
+
+        addresses = {name: self._next[name] for name in MEMBER_ADDRESSES if name in self._next}
+        own_ports = settings.ports(addresses)
+        isolating = []
+        for difference in differences:
+            has_moved = difference.kind == "listeners" and difference.before is None and difference.name in own_ports
+            if has_moved or difference.kind == "tls" or difference.name == "hostname":
+                isolating.append(difference)
+        if not isolating:
+            return []
+        return [next_start.isolation_finding(isolating)]
 
     def _predict_build(self, program):
         # type: (str) -> dict[str, t.Any]

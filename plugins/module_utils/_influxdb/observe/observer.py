@@ -272,14 +272,29 @@ class InfluxdbObserver(Observer):
             predicted.update(self._predict_build(program))
         return predicted
 
+    def _next_settings(self):
+        # type: () -> dict[str, str]
+        """Return the settings of the next start. Raises FleetError if the binary finds them invalid."""
+        program = self.params["program"]
+        account = runtime().account(program, self.service)
+        config = runtime().config_file(self.params["config"])
+        return settings.read(program, config, self._next_environment(), account)["settings"]
+
+    def test_start(self):
+        # type: () -> str
+        """Only let the binary validate the settings. Where a test server is safe, influxdb_rehearsal starts one."""
+        self._find_processes()
+        try:
+            self._next_settings()
+        except FleetError as error:
+            return "{0}. To see why, {1}".format(error.problem, error.remedy) if error.remedy else error.problem
+        return ""
+
     def pending_differences(self, now):
         # type: (dict[str, t.Any]) -> list[rule.Difference]
         from . import pending, shared_secret  # the first imports this file
 
-        program = self.params["program"]
-        account = runtime().account(program, self.service)
-        config = runtime().config_file(self.params["config"])
-        self._next = settings.read(program, config, self._next_environment(), account)["settings"]
+        self._next = self._next_settings()
         uses_https = self._next.get(self.api_section + "https-enabled") == "true"
         differences = pending.differences_of_v1(now, self._next)
         differences += pending.tls_differences(now, self.probe.port, uses_https)

@@ -76,6 +76,8 @@ def _container_findings(fleet: Fleet, node: Facts) -> list[Finding]:
         findings = [_at_most_warning(finding) if finding["id"] == CHECK_FAILS else finding for finding in findings]
     if fleet.direction == "status":
         return [finding for finding in findings if finding["id"] not in _ONLY_FOR_A_CHANGE]
+    if fleet.direction == "restart":
+        findings = checks.for_restart(fleet.runtime, findings)
     if not _begins_change(fleet):
         return [_at_most_warning(finding) for finding in findings]
     if fleet.direction == "upgrade" and fleet.image and fleet.runtime["reference"]:
@@ -95,7 +97,9 @@ def _kept_paths(fleet: Fleet) -> StartNeeds:
 
 
 def _begins_change(fleet: Fleet) -> bool:
-    if fleet.direction == "upgrade":
+    if fleet.direction == "restart" and fleet.is_interrupted:  # it must be able to end
+        return False
+    if fleet.is_forward:
         return not fleet.is_at_target(fleet.node["version"])
     return fleet.direction == "rollback" and bool(fleet.recovery.get("last"))
 

@@ -46,7 +46,6 @@ _CHANGED = "__fleet_servers_changed"
 _RIVALS = "__fleet_servers_rivals"
 _CONTAINER_ROLES = {INFLUXDB: "influxdb", COUCHDB: "cloudant_db"}
 """With these roles, containers.select() looks for one product."""
-_WITHOUT_RESTART = {"influxdb_legacy": "InfluxDB 0.7 and 0.8", "influxdb_enterprise": "InfluxDB Enterprise or Cluster"}
 _CONTAINER_EXISTS = ("service-not-running", "container-ambiguous")
 """The reasons with which node_container refuses a container that it has found."""
 
@@ -82,12 +81,10 @@ def select_server(fleet: Fleet) -> None:
 
 def _require_restart_support(fleet: Fleet) -> None:
     product = BY_ROLE[fleet.role]
-    if fleet.runtime:
-        raise restart.refuse("a server in a container")
     if moves(fleet.role):
         raise restart.refuse("a server whose migration is unfinished")
     if not product.restarter:
-        raise restart.refuse(_WITHOUT_RESTART[fleet.role])
+        raise restart.refuse("InfluxDB 0.7 and 0.8")
 
 
 def _require_own_package(fleet: Fleet) -> None:

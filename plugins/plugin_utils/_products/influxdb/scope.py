@@ -86,6 +86,11 @@ class InfluxServer(ProductScope):
             **self.login,
         }
 
+    @property
+    def token_option(self) -> str | None:
+        """The option token of node_service, which only 2.x needs."""
+        return None
+
     def locate_api(self) -> None:
         """Before a restart, find the API of the running process, whose configuration may have been edited."""
         node = self.node

@@ -63,8 +63,12 @@ class InfluxDB2(InfluxDB):
         return {**options, "clients": clients}
 
     @property
+    def token_option(self) -> str | None:
+        return self.token or None
+
+    @property
     def data_options(self) -> Facts:
-        return {**super().data_options, "token": self.token or None}
+        return {**super().data_options, "token": self.token_option}
 
     @property
     def setup(self) -> Facts:

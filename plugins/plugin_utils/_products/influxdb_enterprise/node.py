@@ -18,6 +18,8 @@ import glob
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ....module_utils._host import restart_record
+from ....module_utils._product_names import INFLUXDB
 from ....module_utils._release import is_open_cluster, number
 from ....module_utils._version_rules.influxdb_clustered import CLUSTER, ENTERPRISE
 from ..._node.changes import open_entry, package_facts, recovery, revision_facts, swap_id, unfinished, unverified
@@ -134,6 +136,14 @@ def configured(info: EnterpriseNode, config: Facts, path: str, host: str) -> Ent
     if not resume and _was_stopped_for_rollback(info):
         node["resume"] = rollback_state(node)["last"]
     return node
+
+
+def with_unfinished_restart(node: EnterpriseNode) -> EnterpriseNode:
+    """Mark a node as interrupted, which excuses it with its peers, and lets it go first."""
+    return {
+        **node,
+        "resume": {"id": restart_record.change_id(INFLUXDB), "source": node["version"], "target": node["version"]},
+    }
 
 
 def _was_stopped_for_rollback(info: EnterpriseNode) -> bool:
@@ -358,7 +368,7 @@ def _rank_in_cluster(node: EnterpriseNode, rank_in_group: int, direction: str) -
     else:
         group = "followers"
     order = ["followers", "leader", "data nodes"]
-    if direction != "upgrade":  # data nodes must never be newer than meta nodes
+    if direction not in ("upgrade", "restart"):  # data nodes must never be newer than meta nodes
         order.reverse()
     return order.index(group) * RANKS_PER_GROUP + rank_in_group
 

@@ -13,6 +13,7 @@ from ..._node.product import (
     Health,
     Installation,
     Product,
+    Restarter,
     StartNeeds,
     degraded_by,
     if_rolled_back,
@@ -28,7 +29,18 @@ from .instances import entry_error
 from .membership import membership_file
 from .node import DATA, ready
 from .scope import ClusterNode
-from .steps import cluster, detection, full_backup, preflight, rollback, stage, traffic, upgrade, verification
+from .steps import (
+    cluster,
+    detection,
+    full_backup,
+    plain_restart,
+    preflight,
+    rollback,
+    stage,
+    traffic,
+    upgrade,
+    verification,
+)
 
 
 def footprint(facts: Facts) -> Iterator[str]:
@@ -42,6 +54,11 @@ def rollback_footprint(facts: Facts) -> Iterator[str]:
     yield from swap_footprint(facts)
     yield from _restart_footprint(facts, recorded_change(facts)["source"])
     yield from _rollback_writes(facts)
+
+
+def restart_footprint(facts: Facts) -> Iterator[str]:
+    node = facts.get("influxdb_enterprise_node") or {}
+    yield from _restart_footprint(facts, node.get("version") or "")
 
 
 def _restart_footprint(facts: Facts, starting_version: str) -> Iterator[str]:
@@ -94,7 +111,7 @@ def ready_probe(db: ClusterNode) -> Facts:
 
 def can_stay_out(facts: Facts, direction: str) -> bool:
     """Return whether the node is drained, or may be stopped for a joint rollback."""
-    return direction != "upgrade" or bool(facts.get("influxdb_enterprise_is_balanced"))
+    return direction not in ("upgrade", "restart") or bool(facts.get("influxdb_enterprise_is_balanced"))
 
 
 PRODUCT = Product(
@@ -117,6 +134,8 @@ PRODUCT = Product(
         upgrade.swap,
         upgrade.require_new_version,
         upgrade.record_downtime,
+        plain_restart.record_restart_baseline,
+        plain_restart.summarize_restart,
         cluster.wait_for_version,
         cluster.wait_for_handoff,
         verification.check_version,
@@ -135,6 +154,8 @@ PRODUCT = Product(
     ),
     footprint=footprint,
     rollback_footprint=rollback_footprint,
+    restart_footprint=restart_footprint,
+    restarter=Restarter(plain_restart.stop_for_hook, plain_restart.restart_server),
     can_stay_out=can_stay_out,
     start_needs=needs_at_start,
     ready_probe=ready_probe,

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Restarts a node of Apache CouchDB. It leaves service, is verified and returns as in an upgrade."""
+"""Restarts a node of Apache CouchDB or Cloudant Local. It leaves service, is verified and returns as in an upgrade."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ...._steps.errors import reason
 from ..configuration import ready_probe
 from ..scope import PROGRAM, CloudantDb
 from . import upgrade
-from .couchdb import check_maintenance
+from .flavours import FLAVOURS
 from .maintenance import IN_MAINTENANCE, record_outage, set_safe_state
 
 
@@ -25,11 +25,21 @@ def check_restart(db: CloudantDb) -> None:
     if db.node["resume"] and not restart.is_unfinished(fleet):  # the engine refuses it
         return
     inspect = partial(_ask, db, "pending", target={"version": db.node["running"]}, has_peers=db.has_peers)
-    if not restart.decide(fleet, inspect if _is_running(db) else None):
+    read_version = None if db.is_couchdb else partial(_installed_version, db)
+    if not restart.decide(fleet, inspect if _is_running(db) else None, read_version):
         return
+    if not db.is_couchdb:
+        fleet.findings += [restart.untested_start("Cloudant Local cannot be started beside its service")]
     restart.add_start_problem(fleet, _start_problem(db))
     if _is_running(db) and not db.node["resume"]:
-        check_maintenance(db)
+        FLAVOURS[db.flavour].check_maintenance(db)
+
+
+def _installed_version(db: CloudantDb) -> str:
+    if db.is_couchdb:
+        return restart.installed_version(db.fleet, PROGRAM)
+    # The packages of Cloudant Local have versions of their own. After a start, the verification asks the server.
+    return db.node["running"] if db.node["server"] else db.node["version"]
 
 
 def _is_running(db: CloudantDb) -> bool:
@@ -41,7 +51,7 @@ def _ask(db: CloudantDb, state: str, **options: object) -> Facts:
 
 
 def _start_problem(db: CloudantDb) -> str:
-    if not _is_running(db):  # the test takes the runtime's arguments from the running server
+    if not db.is_couchdb or not _is_running(db):  # the test takes the runtime's arguments from the running server
         return ""
     return str(_ask(db, "tested")["problem"])
 
@@ -76,7 +86,7 @@ def stop_for_hook(db: CloudantDb) -> None:
 
 
 def restart_server(db: CloudantDb) -> None:
-    restart.start(db.fleet, PROGRAM, **_swap_options(db))
+    restart.start(db.fleet, partial(_installed_version, db), **_swap_options(db))
     db.next_version = db.fleet.plan_node["to"]
 
 

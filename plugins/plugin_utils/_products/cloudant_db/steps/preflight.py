@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-from ...._node import restart
 from ...._records.run import RunInfo, RunSettings
 from ...._steps.scope import flag
 from .. import preflight as checks
@@ -36,8 +35,6 @@ def preflight(db: CloudantDb) -> None:
     fleet = db.fleet
     node = db.node
     flavour = FLAVOURS[db.flavour]
-    if fleet.direction == "restart" and not db.is_couchdb:
-        raise restart.refuse("Cloudant Local")
     # _security costs a request for each database. An upgrade reads it for the backup, which a dry run never reaches.
     cluster = db.query_cluster(security=fleet.is_forward and _is_dry_run(db))
     db.balancer_pages = db.query_balancers()

@@ -65,6 +65,7 @@ def load_state(db: CloudantDb) -> None:
     db.record = db.host.read_json(f"{db.fleet.backup_dir}/cluster.json")
     if db.is_couchdb:
         db.read_config()
+    if db.is_couchdb or db.fleet.direction == "restart":
         db.swap_begun = db.host.exists(f"{db.fleet.backup_dir}/swap/before.json")
 
 

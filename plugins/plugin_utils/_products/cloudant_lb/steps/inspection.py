@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ansible.errors import AnsibleUndefinedVariable
 
-from ...._node import live_process, restart
+from ...._node import live_process
 from ...._node.inventory import name_for
 from ...._node.packages import describe_target
 from ...._node.readiness import PROBE_SECONDS
@@ -116,8 +116,6 @@ def _peer_setting(peer: Facts, name: str, default: str) -> str:
 def preflight(lb: Balancer) -> None:
     """Set fleet_findings for the run's direction, and note whether the balancer has no serving peer."""
     fleet = lb.fleet
-    if fleet.direction == "restart" and lb.flavour == "cloudant":
-        raise restart.refuse("Cloudant Local")
     if lb.stats_url:
         query_balancers(lb)
     if fleet.direction == "upgrade":

@@ -18,6 +18,7 @@ from ...._steps.modules import HAPROXY_CONFIG_INFO, NODE_SERVICE
 from ..preflight import last_balancer, resuming_balancers
 from ..scope import Balancer
 from . import keepalived
+from .flavours import VERSION_FILE, flavour, node_info
 
 OUT_OF_SERVICE = " The balancer stays out of service, with keepalived stopped."
 
@@ -47,6 +48,12 @@ def record_restart_baseline(lb: Balancer) -> None:
     lb.fleet.phase_detail = "configuration validated"
 
 
+def _installed_version(lb: Balancer) -> str:
+    if lb.flavour == "cloudant":
+        return flavour(lb).version(node_info(lb, files=[VERSION_FILE]))
+    return restart.installed_version(lb.fleet, posixpath.basename(lb.program))
+
+
 def _swap_options(lb: Balancer) -> Facts:
     return {"service": lb.service, "ready": {**lb.ready_probe, "timeout": lb.ready_timeout}}
 
@@ -63,7 +70,7 @@ def restart_server(lb: Balancer) -> None:
     fleet = lb.fleet
     if fleet.runs_stop_hook and lb.mark["keepalived"]:
         keepalived.stop_keepalived(lb)  # which a reboot without systemd has started
-    restart.start(fleet, posixpath.basename(lb.program), **_swap_options(lb))
+    restart.start(fleet, partial(_installed_version, lb), **_swap_options(lb))
     fleet.phase_detail = f"{fleet.plan_node['to']} serves, down for {downtime(fleet.swap)}"
 
 

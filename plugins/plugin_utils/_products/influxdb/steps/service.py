@@ -58,7 +58,7 @@ def service_options(db: InfluxDB, state: str, backup_dir: str) -> Facts:
         "product": db.observer,
         **db.service_names,
         **db.local_options,
-        "token": db.data_options.get("token"),
+        "token": db.token_option,
         "backup_dir": backup_dir,
         "accept": db.fleet.accept,
         "target": {"config": db.staged_config},

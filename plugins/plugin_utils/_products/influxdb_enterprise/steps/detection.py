@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import cast
 
 from .....module_utils._product_names import INFLUXDB
-from ...._node import live_process
+from ...._node import live_process, restart
 from ...._node.packages import describe_target
 from ...._node.state import node_state, record_state
 from ...._steps.modules import NODE_INFO
@@ -29,6 +29,7 @@ from ..node import (
     rollback_state,
     running_version,
     summary,
+    with_unfinished_restart,
 )
 from ..peers import candidates, peers
 from ..scope import ClusterNode
@@ -60,6 +61,9 @@ def inspect_node(db: ClusterNode) -> None:
         config = db.host.read(path)
     node = configured(info, config, path, db.address)
     db.node = in_cluster(node, cluster={}, names=[db.host.name, db.address])
+    db.locate_api()
+    if fleet.direction == "restart" and restart.is_unfinished(fleet) and not db.node["resume"]:
+        db.node = with_unfinished_restart(db.node)
     fleet.unprotected_conffiles = result["node"]["unprotected_conffiles"]
 
 

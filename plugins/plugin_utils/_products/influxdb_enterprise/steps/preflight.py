@@ -2,18 +2,19 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Collects the findings for an upgrade, a rollback or a recovery, without changing the node."""
+"""Collects the findings for an upgrade, a restart, a rollback or a recovery, without changing the node."""
 
 from __future__ import annotations
 
+from functools import partial
 from typing import cast
 
-from ...._node import packages
+from ...._node import packages, restart
 from ...._node.checks import rollback_package_findings
 from ...._plan.unknowns import can_inspect
 from ...influxdb.checks import elsewhere_findings
 from ...influxdb.records import InfluxNode
-from ...influxdb.steps import data, preview
+from ...influxdb.steps import data, plain_restart, preview
 from ...influxdb.steps.clients import check_clients
 from ...influxdb.steps.restart import compare_edited_config
 from .. import checks
@@ -38,6 +39,9 @@ def check_instances(db: ClusterNode) -> None:
 
 def preflight(db: ClusterNode) -> None:
     """Run the checks that apply to the run's direction."""
+    if db.fleet.direction == "restart":
+        _restart_preflight(db)
+        return
     compare_edited_config(db, db.observer)
     if db.fleet.direction == "upgrade":
         _upgrade_preflight(db)
@@ -79,6 +83,28 @@ def _upgrade_preflight(db: ClusterNode) -> None:
         _check_unverified_change(db)
     if begins_upgrade:
         _check_upgrade(db)
+
+
+def _restart_preflight(db: ClusterNode) -> None:
+    """Decide whether the node is restarted, and check that the cluster can spare it and that it starts again if so."""
+    fleet = db.fleet
+    if db.node["resume"] and not restart.is_unfinished(fleet):  # the engine refuses it
+        return
+    fleet.findings = [*health_findings(db, db.node["version"]), *fleet.findings]
+    if db.is_data_node:
+        _inspect_shards(db)
+        fleet.findings += elsewhere_findings(cast(InfluxNode, {**db.node, "shards": db.shard_info}))
+    if not plain_restart.decide(db, responds=db.node["service"]["active"]):
+        return
+    _check_restart(db)
+    if db.is_data_node and not db.node["resume"]:
+        fleet.findings += checks.shard_list_findings(db.shard_info, db.cluster_info)
+    plain_restart.check_next_start(db, partial(_check_data, db))
+
+
+def _check_data(db: ClusterNode) -> None:
+    if db.is_data_node and can_inspect(db.fleet.findings):
+        data.check_data(db)
 
 
 def _rollback_preflight(db: ClusterNode) -> None:

@@ -90,7 +90,8 @@ def drain(db: ClusterNode) -> None:
         outage.begin(db.fleet, is_exact=False)
     if not _should_drain(db):
         return
-    if not db.node["out"] and not db.node["resume"] and before_drain.can_prepare(db.fleet):
+    begins_swap = db.fleet.direction != "restart" and not db.node["out"] and not db.node["resume"]
+    if begins_swap and before_drain.can_prepare(db.fleet):
         before_drain.prepare_swap(db.fleet, **swap_options(db))
     try:
         _mark_and_drain(db)
@@ -165,6 +166,8 @@ def undrain_unchanged(db: ClusterNode) -> None:
     """Repeat the failure of a change. If node_swap did not begin, return the node to its balancers first."""
     failure = db.variables["ansible_failed_result"]
     has_swap_begun = "outcome" in failure or failure.get("finished") is False  # a swap that has timed out continues
+    if db.fleet.direction == "restart":
+        has_swap_begun = bool(db.fleet.swap)
     is_unchanged = not db.node["resume"] and not has_swap_begun
     if db.node["out"] and _should_drain(db) and is_unchanged:
         try:

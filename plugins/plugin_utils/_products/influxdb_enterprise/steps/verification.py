@@ -18,6 +18,7 @@ from typing import Any
 from .....module_utils._errors import error_in
 from .....module_utils._evidence import not_checked
 from .....module_utils._verdict import objection
+from ...._node import restart
 from ...._node.gates import fail_on
 from ...._records import Facts
 from ...._records.change import Verification
@@ -59,13 +60,20 @@ def check_version(db: ClusterNode) -> None:
 
 
 def select_data_nodes(db: ClusterNode) -> None:
-    """Compare a meta node's list of members. On the last data node to change, select the data nodes to verify."""
+    """Compare a meta node's list of members. On the last data node to change, select the data nodes to verify.
+
+    After a restart, a data node is compared at once.
+    """
     db.changes_to_verify = []
     if not db.is_data_node:
         db.fleet.fingerprint = compare_members(db.node, db.cluster_info)
         if not db.node["members"]:  # as in a recovery that began without a meta leader
             cause = "the cluster listed none before the change"
             db.fleet.findings += [not_checked("whether the members are the same", cause)]
+    elif db.fleet.direction == "restart":  # the versions are never mixed, so no comparison has to wait
+        comparison = restart.with_accepted_loss(db.fleet, data.compare(db, db.fleet.backup_dir))
+        data.mark_verified(db, db.fleet.backup_dir, comparison)
+        db.fleet.fingerprint = comparison
     elif is_uniform(db.cluster_info):
         db.changes_to_verify = changes_to_verify(db.hosts, db.host.hostvars, db.fleet.run.plan)
 

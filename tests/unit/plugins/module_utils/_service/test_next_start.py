@@ -64,7 +64,8 @@ class Server(object):
                     raise differences
                 return list(differences)
 
-        params = {"config": self.config, "has_peers": has_peers, "sightings": sightings}
+        last_restart = {"sightings": sightings or {}, "record": self.config + ".restarted"}
+        params = {"config": self.config, "has_peers": has_peers, "last_restart": last_restart}
         return next_start.pending(Fixed, params, False)
 
 
@@ -174,6 +175,21 @@ def test_a_file_from_the_future_is_a_reason_for_one_restart(server, monkeypatch)
     assert (second["reasons"], second["sightings"]) == ([], first["sightings"])
     server.edit()
     assert server.pending(sightings=first["sightings"])["reasons"] == reasons
+
+
+def test_a_file_that_each_start_writes_again_is_a_reason_for_one_restart(server):
+    server.edit()
+    sightings = server.pending()["sightings"]
+    server.stop()
+    server.start()
+    server.edit()
+    open(server.config + ".restarted", "w").close()
+    assert server.pending(sightings=sightings)["reasons"] == []
+
+    server.stop()
+    server.start()  # somebody else's start, which may have read another content
+    server.edit()
+    assert server.pending(sightings=sightings)["reasons"] == ["Changed since the start: " + server.config]
 
 
 def test_the_addresses_and_certificates_of_haproxy():

@@ -32,6 +32,12 @@ RUNS = itertools.count()
 host = test_forward.host
 
 
+@pytest.fixture(autouse=True)
+def nothing_is_replaced(monkeypatch):
+    """The host's processes are simulated, and have no /proc/PID/maps."""
+    monkeypatch.setattr(restart.staleness, "replaced_files", lambda _pids: [])
+
+
 def store_of(node):
     return RestartStore(node.path("state"), ID)
 
@@ -56,6 +62,16 @@ def test_a_restart_stays_open_until_it_is_cleared_and_is_not_repeated_meanwhile(
 
     clear(host)
     assert blockers.find(host.path("state"), []) == []
+    perform(host)
+    assert host.calls.count("stop") == 2
+
+
+def test_a_server_whose_libraries_cannot_be_read_is_restarted_again(host, monkeypatch):
+    def fail(_pids):
+        raise FleetError("The libraries of process 1 cannot be read")
+
+    perform(host)
+    monkeypatch.setattr(restart.staleness, "replaced_files", fail)
     perform(host)
     assert host.calls.count("stop") == 2
 

@@ -8,7 +8,7 @@ import json
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import start
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import container_checks, start
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import selection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.restart import check_unfinished_changes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import restart
@@ -117,13 +117,9 @@ def test_a_restart_and_a_version_change_wait_for_each_other(direction, role, sta
     assert ids(fleet) == expected
 
 
-@pytest.mark.parametrize(
-    ("role", "container"),
-    [("influxdb_legacy", False), ("influxdb_enterprise", False), ("influxdb_to_enterprise", False), ("influxdb", True)],
-)
-def test_other_installations_are_refused(role, container):
+@pytest.mark.parametrize("role", ["influxdb_legacy", "influxdb_to_enterprise"])
+def test_other_installations_are_refused(role):
     fleet, _modules = server(role=role)
-    fleet.runtime = {"selection": {"name": "db"}} if container else {}
     with pytest.raises(FleetError, match="does not support"):
         selection._require_restart_support(fleet)
 
@@ -156,7 +152,7 @@ def test_the_next_run_gets_the_sightings_of_a_restart():
     restart.begin(fleet)
     calls = []
     restart.decide(server(written_note(modules))[0], lambda **options: calls.append(options) or {})
-    assert calls == [{"sightings": sightings}]
+    assert calls[0]["last_restart"]["sightings"] == sightings
 
 
 @pytest.mark.parametrize("is_resumed", [False, True])
@@ -170,3 +166,18 @@ def test_hidden_data_accepts_no_other_harm(is_resumed):
         fleet, _modules = server(written_note(modules), state={"open": OPEN}, fleet_accept="data-hidden")
         restart.decide(fleet, pending())
     assert fleet.accept == ["data-hidden", "data-missing", "answers-differ"]
+
+
+@pytest.mark.parametrize(
+    ("is_kept", "changes_image", "expected"),
+    [(True, False, []), (False, False, ["container-edited"]), (True, True, ["container-pending"])],
+)
+def test_only_a_replaced_container_loses_its_edits(is_kept, changes_image, expected):
+    container = {"is_kept": is_kept, "changes_image": changes_image, "reference": "influxdb:latest"}
+    findings = container_checks.for_restart(container, [finding("container-edited", "blocker", "Lost", "mount it")])
+    assert [entry["id"] for entry in findings] == expected
+
+
+def test_a_drained_data_node_has_an_unfinished_restart():
+    marker = {"influxdb_enterprise": {"balancers": [{}], "change": "influxdb_restart"}}
+    assert restart.is_unfinished(server(role="influxdb_enterprise", state={"open": marker})[0])
