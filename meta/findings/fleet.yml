@@ -472,8 +472,8 @@ restart-fails:
   action: Fix what the message names, such as an invalid setting or a missing certificate.
 restart-isolates:
   severity: error
-  meaning: After a restart, a CouchDB node would have another Erlang name, cookie or protocol than its cluster expects.
-  action: Undo the edit of vm.args.
+  meaning: After a restart, a member would have another name, cookie, port or protocol than its cluster expects.
+  action: Undo that edit of the configuration or of vm.args.
 restart-locks-out:
   severity: error
   meaning: After the restart, HAProxy's statistics page would refuse the login with which the run verifies the balancer.
@@ -492,7 +492,7 @@ restart-unfinished:
   action: Finish it with the playbook `restart`.
 restart-unsupported:
   severity: error
-  meaning: The playbook `restart` does not support this kind of installation.
+  meaning: The playbook `restart` does not support InfluxDB 0.7 and 0.8, or a server whose migration is unfinished.
   action: Leave the host out of the run.
 restore-repeated:
   severity: blocker
