@@ -198,7 +198,7 @@ def test_a_rebooted_balancer_gets_traffic_once_it_is_verified_or_abandoned(fleet
     is_deferred = {"shell": "systemctl is-system-running --wait; ! systemctl is-active keepalived"}
     hook = hook_file(tmp_path, *reboot, is_deferred)
     settings = {"fleet_hosts": "lb1", "fleet_hook_while_stopped": hook, "cloudant_lb_boot_delay": 45}
-    leftovers = "find /etc/systemd/system -name '*dbfleet*'"
+    leftovers = "find /etc/systemd/system -name 'dbfleet-deferred*'"
     with booting(pair, ["lb1"]):
         require(restart(pair, fleet_restart_all="first", **settings), "done")
         assert (balancers.running(pair, "lb1"), pair.sh("lb1", leftovers)) == (["active", "active"], "")

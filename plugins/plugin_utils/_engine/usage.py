@@ -94,7 +94,7 @@ def _playbook_for(role: str, entry: str) -> str:
     """Return the playbook that runs an entry point."""
     if "rollback" in entry:
         return "rollback"
-    if entry in ("baseline", "restart", "restart_server") and role != "influxdb_legacy":
+    if entry in ("baseline", "restart") and role != "influxdb_legacy":
         return "restart"
     if entry == "remote":
         return "recover"

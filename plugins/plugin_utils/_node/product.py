@@ -78,7 +78,7 @@ class FullBackup(Generic[S]):
 
 @dataclass(frozen=True)
 class Restarter(Generic[S]):
-    """A product's part in the entry point restart_server of the role fleet. Both functions see the role's defaults."""
+    """A product's part in roles/fleet/tasks/restart_server.yml. Both functions see the role's defaults."""
 
     stop_for_hook: Callable[[S], None]
     """Prepares the stop, and stops the server if the hook while_stopped is due."""

@@ -8,10 +8,7 @@
       ansible.builtin.include_tasks: leave_service.yml
 
     - name: Restart the server, with the hook while_stopped
-      ansible.builtin.include_role:
-        name: dbfleet.upgrade.fleet
-        tasks_from: restart_server
-        rolespec_validate: false
+      ansible.builtin.import_tasks: ../../fleet/tasks/restart_server.yml
 
     - name: Return the balancer to service
       ansible.builtin.include_tasks: return_to_service.yml

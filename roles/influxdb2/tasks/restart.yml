@@ -1,6 +1,3 @@
 ---
 - name: Restart the server, with the hook while_stopped
-  ansible.builtin.include_role:
-    name: dbfleet.upgrade.fleet
-    tasks_from: restart_server
-    rolespec_validate: false
+  ansible.builtin.import_tasks: ../../fleet/tasks/restart_server.yml

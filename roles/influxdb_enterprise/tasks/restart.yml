@@ -5,10 +5,7 @@
       dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.drain}
 
     - name: Restart the server, with the hook while_stopped
-      ansible.builtin.include_role:
-        name: dbfleet.upgrade.fleet
-        tasks_from: restart_server
-        rolespec_validate: false
+      ansible.builtin.import_tasks: ../../fleet/tasks/restart_server.yml
   rescue:
     - name: Return an unchanged node to the load balancers, and fail
       dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.undrain_unchanged}
