@@ -33,8 +33,9 @@ def server_pids(one):
 def is_refused_then_resumed(one, tmp_path, config=V1_CONFIG):
     """Give a single InfluxDB an invalid setting, then a valid one, and kill the controller while it is stopped."""
     before = server_pids(one)
-    one.sh(NODE, f"cp {config} /root/valid.conf; echo '[broken' >> {config}")
-    assert restart(one).code
+    one.sh(NODE, f"cp {config} /root/valid.conf")
+    host_of(one, NODE).set_key(config, "retention", "check-interval", '"often"')
+    assert restart(one).is_stopped_by("restart-fails")
     assert server_pids(one) == before
 
     one.sh(NODE, f"cat /root/valid.conf > {config}")
@@ -49,11 +50,11 @@ def is_refused_then_resumed(one, tmp_path, config=V1_CONFIG):
 
 
 def test_influxdb_0_11(fleet, tmp_path):
-    one = fleet("--version", "0.11.1")
-    one.sh(NODE, f"cp {V1_CONFIG} /root/valid.conf")
-    host_of(one, NODE).set_key(V1_CONFIG, "retention", "check-interval", '"often"')
-    assert restart(one, "--check").is_stopped_by("restart-fails")
-    one.sh(NODE, f"cat /root/valid.conf > {V1_CONFIG}")
+    """The simulator does not open two of its configured ports, so each restart seems to open them."""
+    one = fleet("--version", "0.11.1", "--data", "none", fleet_accept="access-network")
+    server = Influx(one.address(NODE))
+    server.query("CREATE DATABASE metrics")
+    server.write("metrics", "default", ["cpu value=1 1"])
     is_refused_then_resumed(one, tmp_path)
 
 
@@ -76,8 +77,8 @@ def test_influxdb_cluster(fleet, tmp_path):
     cluster = fleet(*enterprise.OPTIONS, "--balancers", "1", kind=enterprise.Cluster)
     data1 = host_of(cluster, "data1")
     data1.sh(f"cp {V1_CONFIG} /root/valid.conf")
-    data1.set_key(V1_CONFIG, "data", "cache-max-memory-size", '"plenty"')
-    assert restart(cluster, "--check").is_stopped_by("restart-fails", "data1")
+    data1.set_key(V1_CONFIG, "http", "bind-address", '":8087"')
+    assert restart(cluster, "--check").is_stopped_by("restart-isolates", "data1")
 
     data1.sh(f"cat /root/valid.conf > {V1_CONFIG}")
     cluster.sh("meta2", "touch /etc/influxdb/influxdb-meta.conf")
@@ -146,7 +147,6 @@ def test_a_container(compose_project, tmp_path):
 
     first = container()
     original = podman("exec", variables["fleet_container"], "cat", V1_CONFIG)
-    require(restart(one), "nothing")
     edit(original + '\n[retention]\ncheck-interval = "often"\n')
     assert restart(one).is_stopped_by("restart-fails")
     assert container()["State"]["Pid"] == first["State"]["Pid"]

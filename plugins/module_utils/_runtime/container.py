@@ -283,7 +283,7 @@ class Container(Host):
         # type: (str, str, t.Optional[str]) -> t.Any
         """Return an ImageLauncher: for a staged image if program is its record, or else for the server's image."""
         if not program.endswith(ENDING):
-            return ImageLauncher(self)
+            return ImageLauncher(self, has_own_files=True)
         record = read_json(program)
         if self.has_fixed_user():
             record["account"] = self.invocation()["account"]

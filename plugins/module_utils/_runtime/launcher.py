@@ -75,10 +75,12 @@ class ImageLauncher(object):
     """A host.Launcher for an image.
 
     container: the runtime. image: a record with an account and perhaps an id; both default to those of the server.
+    has_own_files: the program also gets the configuration files that only the server's container has, or has edited.
     """
 
-    def __init__(self, container, image=None, successor=None, has_network=True):
-        # type: (t.Any, t.Optional[dict[str, t.Any]], t.Any, bool) -> None
+    def __init__(self, container, image=None, successor=None, has_network=True, has_own_files=False):
+        # type: (t.Any, t.Optional[dict[str, t.Any]], t.Any, bool, bool) -> None
+        self._has_own_files = has_own_files
         self._container = container
         self._has_network = has_network
         self.successor = successor
@@ -140,7 +142,7 @@ class ImageLauncher(object):
             if os.path.exists(mount["source"]):
                 volumes.append(mount["source"] + ":" + mount["target"] + ":ro")
         for path in view.copies(layout.root):
-            if is_below(path, view.SECRETS):
+            if self._has_own_files or is_below(path, view.SECRETS):
                 volumes.append(layout.root + path + ":" + path + ":ro")
         if directory:
             for target in sorted({directory, os.path.realpath(directory)}):

@@ -34,6 +34,8 @@ def pending(observer_class, params, _check_mode):
     """Return the reasons for a restart, the findings against it, and the differences that it is to make."""
     observer = observer_class(params, {})
     now = observer.observe()
+    if not observer.processes:  # on a single core, an old Erlang runs as beam, and not as beam.smp
+        observer.processes = observer.processes_behind_url()
     if not observer.processes:
         raise FleetError("No process of {0} was found".format(params["program"]), remedy="start it with its service")
     errors = list(now["errors"])

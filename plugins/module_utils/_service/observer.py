@@ -302,21 +302,22 @@ class Observer(object):
         for process in self.processes:
             sockets.update(sockets_by_pid[process["pid"]])
         if not sockets:
-            sockets = self._sockets_behind_url()
+            for process in self.processes_behind_url():
+                sockets.update(listeners.sockets_of(process["pid"]))
         for name in self.helpers:
             for process in runtime().processes(name):
                 sockets.update(listeners.sockets_of(process["pid"]))
         return sockets
 
-    def _sockets_behind_url(self):
-        # type: () -> set[listeners.Socket]
-        """Return the sockets of the host's process that listens on the URL's port, whatever its name."""
+    def processes_behind_url(self):
+        # type: () -> list[dict[str, t.Any]]
+        """Return pid and started of the host's process that listens on the URL's port, whatever its name."""
         if not self.probe or runtime().selection:
-            return set()
+            return []
         listening = procfs.serving(self.probe.port)
         if not listening:
-            return set()
-        return listeners.sockets_of(listening.pid)
+            return []
+        return [{"pid": listening.pid, "started": listening.started}]
 
     def _serves_url(self, sockets):
         # type: (set[listeners.Socket]) -> bool

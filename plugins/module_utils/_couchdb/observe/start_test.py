@@ -60,33 +60,19 @@ def problem(pid, etc, settings):
     try:
         last_ini = os.path.join(home, "test.ini")
         live_file.create(last_ini, _isolating_text(home, settings))
-        ini_files = _reachable(erlang.ini_files(etc, running), home)
-        for path in links.tree(home):
+        for path in (last_ini, home):
             os.chown(path, launcher.account.uid, launcher.account.gid)
         # Relative paths in the ini files begin at the root.
         argv = ["sh", "-c", 'cd "$0" && exec "$@"', root, program, "-noinput"]
         argv += _own_arguments(live_file.read(os.path.join(etc, "vm.args")))
         for flag in ("boot", "config"):
             argv += ["-" + flag, procfs.flag_value(running, flag)]
-        argv += ["-couch_ini"] + ini_files + [last_ini]
+        argv += ["-couch_ini"] + erlang.ini_files(etc, running) + [last_ini]
         argv += ["-eval", 'io:format("~n{0}~n"), halt().'.format(STARTED)]
         environ.update(HOME=home, ERL_CRASH_DUMP_SECONDS="0")
         return _outcome(launcher, home, argv, environ, settings)
     finally:
         files.remove_entry(home)
-
-
-def _reachable(ini_files, home):
-    # type: (list[str], str) -> list[str]
-    """Return the files, with a copy in place of each that only the server's own container has."""
-    paths = []
-    for number, path in enumerate(ini_files):
-        if runtime().layout.is_mounted(path) or not os.path.exists(path):
-            paths.append(path)
-        else:
-            paths.append(os.path.join(home, "{0}.ini".format(number)))
-            live_file.create(paths[-1], live_file.read(path))
-    return paths
 
 
 def _isolating_text(home, settings):

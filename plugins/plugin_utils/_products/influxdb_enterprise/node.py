@@ -36,6 +36,7 @@ from ..influxdb import settings as influxdb_settings
 from ..influxdb.keys import PATHS
 from ..influxdb.records import EnterpriseNode
 from ..influxdb.unit import keeps_unit
+from ..influxdb.verification import current_http
 
 META = "meta"
 DATA = "data"
@@ -315,7 +316,7 @@ def addresses(records: Sequence[EnterpriseNode], kind: str) -> list[dict[str, An
 def endpoints(records: Sequence[EnterpriseNode]) -> list[dict[str, Any]]:
     """Return the option data_nodes of influxdb_cluster_info, for the data nodes whose cluster address is known."""
     return [
-        {**node["address"], "address": node["member"]["address"], "ssl": node["settings"]["http"]["https"]}
+        {**node["address"], "address": node["member"]["address"], "ssl": current_http(node)["https"]}
         for node in records
         if node["kind"] == DATA and node.get("member")
     ]
@@ -330,7 +331,7 @@ def started_uniform(records: Sequence[EnterpriseNode]) -> bool:
 
 def uses_https(records: Sequence[EnterpriseNode], kind: str) -> bool:
     """Return whether the nodes of one kind use HTTPS. All of a cluster do, or none."""
-    return any(node["settings"]["http"]["https"] for node in records if node["kind"] == kind)
+    return any(current_http(node)["https"] for node in records if node["kind"] == kind)
 
 
 # The plan and the swap

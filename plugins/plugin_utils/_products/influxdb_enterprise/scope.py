@@ -18,6 +18,7 @@ from ..._steps.host import Host
 from ..._steps.scope import Fact, Setting, text
 from ..influxdb.records import EnterpriseNode
 from ..influxdb.scope import InfluxServer
+from ..influxdb.verification import current_http
 from .node import BINARIES, DATA, nodes, rewrites_metadata
 
 
@@ -60,7 +61,7 @@ class ClusterNode(InfluxServer):
 
     @property
     def api(self) -> Facts:
-        return {**self.node["address"], "ssl": self.node["settings"]["http"]["https"]}
+        return {**self.node["address"], "ssl": current_http(self.node)["https"]}
 
     @property
     def address(self) -> str:

@@ -15,6 +15,7 @@ from ...._node.state import node_state, record_state
 from ...._steps.modules import NODE_INFO
 from ...influxdb.records import EnterpriseNode
 from ...influxdb.steps.restart import compare_edited_config
+from ...influxdb.verification import current_http
 from ..instances import kind_of
 from ..node import (
     BINARIES,
@@ -62,6 +63,7 @@ def inspect_node(db: ClusterNode) -> None:
     node = configured(info, config, path, db.address)
     db.node = in_cluster(node, cluster={}, names=[db.host.name, db.address])
     db.locate_api()
+    db.node = {**db.node, "address": {"host": db.address, "port": current_http(db.node)["port"]}}
     if fleet.direction == "restart" and restart.is_unfinished(fleet) and not db.node["resume"]:
         db.node = with_unfinished_restart(db.node)
     fleet.unprotected_conffiles = result["node"]["unprotected_conffiles"]

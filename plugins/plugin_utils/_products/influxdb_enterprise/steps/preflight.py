@@ -139,7 +139,7 @@ def _check_restart(db: ClusterNode) -> None:
     fleet.findings = [*membership_findings(db), *fleet.findings]
     other_nodes = db.nodes[1:]
     fleet.findings += balancer_findings(query_balancers(db), other_nodes)
-    if db.is_data_node:
+    if db.is_data_node and fleet.direction != "restart":  # these arise between versions
         fleet.findings += checks.remote_read_findings(db.cluster_info)
         fleet.findings += checks.deletion_findings(db.node, db.cluster_info)
 
