@@ -81,6 +81,9 @@ def _change_footprint(facts: Facts) -> Iterator[str]:
 
 
 def restart_footprint(facts: Facts) -> Iterator[str]:
+    if summary_of(facts).get("product") == "cloudant":
+        yield "Sets maintenance mode with CAST until the node has caught up"
+        return
     yield Routine("Starts a test server on loopback ports, on empty directories")
     yield from _maintenance_footprint(facts)
 

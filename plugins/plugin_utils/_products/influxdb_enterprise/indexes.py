@@ -29,6 +29,8 @@ def index_findings(node: EnterpriseNode, shards: Facts, target: str, direction: 
             return [unknown("index-unchecked", question, cause, "check the data directory", subjects=["indexes"])]
         return [not_checked(question, cause)]
 
+    if direction == "restart":  # the version that has written them reads them again
+        return []
     node_with_shards: EnterpriseNode = {**node, "shards": shards}
     if direction != "upgrade":
         return indexes.rollback_index_findings(node_with_shards, rollback_state(node), direction)

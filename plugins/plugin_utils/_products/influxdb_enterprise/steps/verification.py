@@ -53,10 +53,15 @@ def check_version(db: ClusterNode) -> None:
     problem = not_settled(query_cluster(db), db.node, db.fleet.plan_node["to"])
     if db.node["out"]:  # those tasks also end the drain
         db.has_rejoined = False
-    elif db.fleet.direction == "recover":  # other nodes may still be down
+    elif db.fleet.direction == "recover" or _precedes_resumed_restart(db):  # other nodes may still be down
         db.has_rejoined = True
     else:
         db.has_rejoined = not problem
+
+
+def _precedes_resumed_restart(db: ClusterNode) -> bool:
+    is_idle = db.fleet.direction == "restart" and db.fleet.plan_node["state"] == "nothing"
+    return is_idle and any(node["resume"] for node in db.nodes)
 
 
 def select_data_nodes(db: ClusterNode) -> None:
