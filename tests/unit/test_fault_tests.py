@@ -22,6 +22,7 @@ ROOT = Path(__file__).resolve().parents[2]
 FAULTS = ROOT / "tests" / "faults"
 
 CONSOLE_IS_THE_SUBJECT = {
+    "test_restart.py::test_a_new_shared_secret_needs_a_decision",
     "test_new_machine.py::test_influxdb_moves_to_an_empty_debian_13",
     "test_restored_peers.py::Sites",
     "test_interruptions.py::require_headline",

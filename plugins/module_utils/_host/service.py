@@ -664,6 +664,12 @@ class Runit(Sysv):
         # type: () -> t.Any
         return self._launch(self._command("start"))
 
+    def adopt(self, pid):
+        # type: (int) -> None
+        """Move a process of ours out of the login session, if runit itself runs under systemd."""
+        if os.path.isdir("/run/systemd/system"):
+            Systemd(self.name, self._launch, self._finish, self._run).adopt(pid)
+
 
 def sysv_state(status):
     # type: (Result) -> State

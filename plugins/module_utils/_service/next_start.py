@@ -139,7 +139,7 @@ def isolation_finding(differences):
 def _port_conflicts(differences, pids):
     # type: (list[rule.Difference], list[int]) -> list[dict[str, t.Any]]
     """Return the error for new ports that another process has. A test start uses other ports, and cannot show that."""
-    wanted = [difference for difference in differences if difference.kind == "listeners" and difference.after]
+    wanted = [difference for difference in differences if difference.kind == "listeners" and not difference.before]
     if not wanted:
         return []
     others = listeners.sockets_in_network_of(pids[-1])

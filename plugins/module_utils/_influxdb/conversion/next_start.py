@@ -24,18 +24,18 @@ CLOSES = {v1_settings.METRICS: "metrics-disabled", v1_settings.PROFILE: "pprof-d
 """The setting that refuses each request without credentials."""
 
 
-def differences(now, reported, configured, directory, api_port):
-    # type: (dict[str, t.Any], dict[str, t.Any], dict[str, str], str, int) -> list[rule.Difference]
-    """Return how a start with some settings would differ. reported and api_port: those of the running server."""
+def differences(now, reported, configured, directory, probe):
+    # type: (dict[str, t.Any], dict[str, t.Any], dict[str, str], str, t.Any) -> list[rule.Difference]
+    """Return how a start with some settings would differ. reported and probe: those of the running server."""
     found = pending.setting_differences(pending.running_v2(reported, directory), configured)
     changed = [difference.name for difference in found]
     host, _colon, port = configured["http-bind-address"].rpartition(":")
-    has_moved = "http-bind-address" in changed or port != str(api_port)
+    has_moved = "http-bind-address" in changed or port != str(probe.port)
     if has_moved and "listeners" in now:
-        old_name = listeners.name_of("TCP", api_port)
+        old_name = listeners.name_of("TCP", probe.port)
         running = {old_name: now["listeners"].get(old_name, "")}
         found += pending.listener_differences(running, {listeners.name_of("TCP", port): host.strip("[]") or "::"})
-    found += pending.tls_differences(now, api_port, bool(configured.get("tls-cert") and configured.get("tls-key")))
+    found += pending.tls_differences(probe, bool(configured.get("tls-cert") and configured.get("tls-key")))
     for request, setting in sorted(CLOSES.items()):
         access = rule.REFUSED if configured.get(setting) == "true" else rule.ALLOWED
         observed = now.get("anonymous", {}).get(request)

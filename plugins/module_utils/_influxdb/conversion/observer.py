@@ -149,7 +149,7 @@ class Influxdb2Observer(Observer):
         if self.start_files(self._read_at_start).changed():
             api = Api2(dict(self.params, bolt_path=self._bolt_path))
             reported = api.get("/api/v2/config").get("config", {})
-        return next_start.differences(now, reported, configured, environment["PWD"], self.probe.port)
+        return next_start.differences(now, reported, configured, environment["PWD"], self.probe)
 
     def files_read_at_start(self):
         # type: () -> list[str]

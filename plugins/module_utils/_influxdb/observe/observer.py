@@ -297,7 +297,7 @@ class InfluxdbObserver(Observer):
         self._next = self._next_settings()
         uses_https = self._next.get(self.api_section + "https-enabled") == "true"
         differences = pending.differences_of_v1(now, self._next)
-        differences += pending.tls_differences(now, self.probe.port, uses_https)
+        differences += pending.tls_differences(self.probe, uses_https)
         # Without authentication, the secret admits nobody who is not admitted anyway.
         if now.get("anonymous", {}).get(settings.QUERY) == rule.REFUSED:
             differences += shared_secret.differences(self.probe, self._next, self.params["timeout"])

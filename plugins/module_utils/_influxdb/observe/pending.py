@@ -142,16 +142,14 @@ def differences_of_v1(now, configured):
     return differences
 
 
-def tls_differences(now, port, uses_https):
-    # type: (dict[str, t.Any], int, bool) -> list[rule.Difference]
-    """Return the difference if the next start turns HTTPS on or off. port: that of the running API."""
-    name = listeners.name_of("TCP", port)
-    is_on = now.get("tls", {}).get(name) in (rule.ON, rule.ALERT)
-    if "tls" not in now or is_on == uses_https:
+def tls_differences(probe, will_use_https):
+    # type: (t.Any, bool) -> list[rule.Difference]
+    """Return the difference if the next start turns HTTPS on or off. probe: the one that reaches the running API."""
+    uses_https = probe.url.startswith("https:")
+    if uses_https == will_use_https:
         return []
-    if uses_https:
-        return [rule.Difference("tls", name, rule.OFF, rule.ON)]
-    return [rule.Difference("tls", name, rule.ON, rule.OFF)]
+    before, after = (rule.ON, rule.OFF) if uses_https else (rule.OFF, rule.ON)
+    return [rule.Difference("tls", listeners.name_of("TCP", probe.port), before, after)]
 
 
 def listener_differences(running, configured):
