@@ -22,7 +22,6 @@ ROOT = Path(__file__).resolve().parents[2]
 FAULTS = ROOT / "tests" / "faults"
 
 CONSOLE_IS_THE_SUBJECT = {
-    "test_restart.py::test_a_new_shared_secret_needs_a_decision",
     "test_new_machine.py::test_influxdb_moves_to_an_empty_debian_13",
     "test_restored_peers.py::Sites",
     "test_interruptions.py::require_headline",
@@ -32,6 +31,7 @@ CONSOLE_IS_THE_SUBJECT = {
     "test_pipelines.py",
     "test_transcripts.py",
     # What is printed, and how often.
+    "test_restart.py::test_a_new_shared_secret_needs_a_decision",
     "test_couchdb_service.py::test_a_setting_that_became_an_administrator_is_named_on_a_node_with_nothing_to_do",
     "test_engine.py::test_a_pattern_without_hosts_is_refused",
     "test_engine.py::test_a_step_sets_facts_as_set_fact_does_and_a_rescue_gets_those_of_a_failed_one",

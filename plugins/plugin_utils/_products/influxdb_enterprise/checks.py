@@ -87,7 +87,7 @@ def preflight(
     interrupted_hosts = [host for host in hosts if host["resume"]]
     findings = []
     if not resume:
-        findings += _check_service(node["service"])
+        findings += _check_service(node["service"], direction)
     if is_upgrade and not resume:
         findings += _check_secret(node, target)
         findings += _check_package(node, package)
@@ -130,7 +130,7 @@ def refused(id_: str, result: Facts, advice: str = "") -> Finding:
 # The node
 
 
-def _check_service(service: Facts) -> list[Finding]:
+def _check_service(service: Facts, direction: str) -> list[Finding]:
     name = service["name"]
     if not service["exists"]:
         remedy = "set influxdb_enterprise_service to its name, or install the packaged service"
@@ -138,6 +138,8 @@ def _check_service(service: Facts) -> list[Finding]:
     if not service["active"]:
         remedy = "start it and wait until it rejoins the cluster"
         return [finding("service-not-running", "error", f"The service {name} is not running", remedy)]
+    if direction == "restart":  # which is to apply the changes, and checks the unit only if it is due
+        return []
     return of_restart(service)
 
 
