@@ -109,9 +109,14 @@ def test_cloudant_local(fleet, tmp_path):
     require(restart(two, **settings), "nothing", "nothing")
     assert (two.up(), two.documents(), two.left_behind()) == (["ok", "ok"], documents, "")
 
-    balancer = {**settings, "fleet_hosts": "cloudant_lb", "fleet_accept": "last-balancer"}
-    require(restart(two, **balancer), "done")
-    require(restart(two, **balancer), "nothing")
+
+def test_a_balancer_of_cloudant_local(fleet, tmp_path):
+    one = fleet("--product", "cloudant", "--nodes", "1", "--balancers", "1", "--data", "none", kind=Local)
+    hook = hook_file(tmp_path, COUNTING_HOOK)
+    settings = {"fleet_hosts": "cloudant_lb", "fleet_accept": "last-balancer", "fleet_hook_while_stopped": hook}
+    one.sh("lb1", "echo '# edited' >> /etc/haproxy/haproxy.cfg")
+    require(restart(one, **settings), "done")
+    require(restart(one, **settings), "nothing")
 
 
 @pytest.fixture

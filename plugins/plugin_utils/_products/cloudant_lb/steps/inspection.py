@@ -33,7 +33,7 @@ def detect(lb: Balancer) -> None:
     lb.reset()
     urls = {"url": lb.url, "virtual_url": lb.virtual_url, "stats_url": without_login(lb.stats_url)}
     lb.endpoint = {"cluster": fleet.cluster, **urls}
-    if lb.flavour != "cloudant":  # whose installer takes the place of the swap
+    if lb.flavour != "cloudant" or fleet.direction == "restart":  # in an upgrade, its installer replaces the swap
         lb.ready_probe = {"url": lb.url, "ca_path": lb.ca_path or None, "timeout": PROBE_SECONDS}
 
     keepalived = {"package": "keepalived", "program": "keepalived", "service": lb.keepalived_service}
