@@ -167,10 +167,12 @@ def test_a_container(compose_project, tmp_path):
     require(restart(one), "nothing")
 
     file = site / "project/compose.yml"
-    file.write_text(
-        file.read_text().replace("    environment:\n", "    environment:\n      INFLUXDB_HTTP_MAX_ROW_LIMIT: 4711\n")
-    )
+    deployed = file.read_text()
+    key = "    environment:\n"
+    file.write_text(deployed.replace(key, key + "      INFLUXDB_HTTP_MAX_ROW_LIMIT: 4711\n"))
     assert restart(one, "--check").is_stopped_by("container-pending")
+
+    file.write_text(deployed.replace(key, "    labels: {team: metrics}\n" + key))
     require(restart(one, fleet_accept="container-pending,container-edited"), "done")
-    assert "INFLUXDB_HTTP_MAX_ROW_LIMIT=4711" in container()["Config"]["Env"]
+    assert container()["Config"]["Labels"]["team"] == "metrics"
     require(restart(one), "nothing")

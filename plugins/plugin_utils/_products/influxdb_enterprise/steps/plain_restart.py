@@ -28,12 +28,12 @@ def _storage(db: ClusterNode) -> Facts | None:
 
 
 def stop_for_hook(db: ClusterNode) -> None:
+    if db.node["out"]:
+        db.fleet.safe_state = "The node stays drained."
     server.stop(db, ready, _storage(db))
 
 
 def restart_server(db: ClusterNode) -> None:
-    if db.node["out"]:
-        db.fleet.safe_state = "The node stays drained."
     server.start(db, ready, _storage(db))
 
 

@@ -33,12 +33,12 @@ def predict_service(db: ClusterNode, staged: StagedPackage) -> None:
 def observe_service(db: ClusterNode, state: str, **options: Any) -> None:
     """Record or compare the service of the planned change."""
     fleet = db.fleet
+    options.setdefault("announced", db.announced)
     fleet.service = _call_node_service(
         db,
         db.host,
         state=state,
         backup_dir=fleet.backup_dir,
-        announced=db.announced,
         accept=fleet.accept,
         clients=fleet.client_options if db.is_data_node else None,
         **options,

@@ -15,6 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise.scope import ClusterNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise.steps import (
     cluster,
+    plain_restart,
     preflight,
     rebalance,
     rollback,
@@ -385,3 +386,55 @@ def test_a_rebalance_only_tests_the_lock_of_a_member_outside_the_run():
     assert rebalance.read_outside_lock(db) == FAILED
     (call,) = modules.arguments("node_lock")
     assert (call["state_dir"], call["run_id"], call["break_lock"], call["dry_run"]) == ("/own", "r2", False, True)
+
+
+def restarting(kind, results, own=None, state="upgrade", **variables):
+    """Return a node of InfluxDB Cluster whose restart is to apply an edit."""
+    planned = {"from": "1.2.0", "to": "1.2.0", "backup_id": "influxdb_restart", "state": state}
+    decided = {"is_unfinished": False, "is_stale": True, "hides_data": False, "hook": "", "announced": [{"name": "a"}]}
+    facts = {"fleet_role": "influxdb_enterprise", "fleet_node": {"version": "1.2.0"}, "fleet_restart": decided}
+    own = record(kind, version="1.2.0", **(own or {}))
+    return node(results, own, direction="restart", fleet_plan_node=planned, **facts, **variables)
+
+
+@pytest.mark.parametrize("kind", ["meta", "data"])
+def test_a_restart_records_its_edits_and_only_a_data_nodes_data(monkeypatch, kind):
+    monkeypatch.setattr(plain_restart, "require_healthy_cluster", lambda _db: None)
+    results = {
+        "node_service": {"problem": ""},
+        "node_note": {},
+        "influxdb_fingerprint": {"fingerprint": {"skipped": []}},
+    }
+    db, modules = restarting(kind, results)
+    plain_restart.record_restart_baseline(db)
+    tested, recorded = modules.arguments("node_service")
+    assert (tested["state"], recorded["announced"], recorded["was_edited"]) == ("tested", [{"name": "a"}], True)
+    assert bool(modules.arguments("influxdb_fingerprint")) is (kind == "data")
+
+
+@pytest.mark.parametrize("kind", ["meta", "data"])
+def test_the_version_after_the_hook_is_the_clusters_number(kind):
+    swap = {"outcome": "restarted", "downtime": 1.0, "notes": [], "steps": [], "error": ""}
+    results = {"node_swap": swap, "node_info": {"node": {"package": {"upstream": "1.8.11-c1.2.0"}}}}
+    db, modules = restarting(kind, results, fleet_runs_stop_hook=True)
+    plain_restart.stop_for_hook(db)
+    plain_restart.restart_server(db)
+    plain_restart.summarize_restart(db)
+    assert [call["state"] for call in modules.arguments("node_swap")] == ["stopped", "restarted"]
+    assert db.fleet.findings == []
+
+
+def test_a_restart_is_drained_without_a_package():
+    db, modules = restarting(
+        "data", {"haproxy_server": ENABLED, "node_record": {}}, influxdb_enterprise_balancers=BALANCERS
+    )
+    traffic.drain(db)
+    assert modules.arguments("node_record")[0]["open"]["influxdb_enterprise"]["change"] == "influxdb_restart"
+
+
+def test_an_idle_member_does_not_wait_for_the_one_whose_restart_is_resumed():
+    down = {**HEALTHY, "problems": [{"id": "member-silent", "message": "b is down", "members": ["b"]}]}
+    interrupted = {"fleet_cluster": "a", "influxdb_enterprise_node": record(resume={"id": "influxdb_restart"})}
+    db, _modules = restarting("data", {"influxdb_cluster_info": down}, state="nothing", others={"b": interrupted})
+    verification.check_version(db)
+    assert db.has_rejoined
