@@ -1,9 +1,10 @@
 ---
 major_changes:
-  - The playbook ``restart`` restarts the InfluxDB, CouchDB and HAProxy servers that need it, with the checks of an upgrade.
+  - The playbook ``restart`` restarts the servers that need it, with the checks of an upgrade. It supports all products but InfluxDB 0.7 and 0.8.
     The hook ``fleet_hook_while_stopped`` can update and reboot each host.
 minor_changes:
   - The role ``backup`` works with ``include_role`` in your own play.
   - The option ``nodes`` of the CouchDB modules accepts ``HOST`` and ``HOST:PORT``, as ``observers`` does.
 bugfixes:
-  - A build of the installed version for another distribution, such as ``3.5.2~bookworm`` after ``3.5.2~bullseye``, is now installed as an upgrade.
+  - A build of the installed version for a later release of the distribution, such as ``3.5.2~bookworm`` after ``3.5.2~bullseye``,
+    is now installed as an upgrade.

@@ -17,7 +17,7 @@ from ansible.module_utils.common.text.converters import to_bytes
 
 from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, problem_of
-from .._host import procfs, service_info
+from .._host import procfs, service_info, staleness
 from .._http.connection import USER_AGENT
 from .._http.ready import Probe
 from .._runtime.current import runtime
@@ -68,7 +68,7 @@ def _is_secret(name, value):
     return bool(SECRET_NAME.search(name)) and value not in ("true", "false")
 
 
-def _path_of(url):
+def path_of(url):
     # type: (str) -> str
     """Return what follows the host and port in a URL, or "/"."""
     parts = url.split("/", 3)  # the scheme, "", the host, and the rest
@@ -127,10 +127,34 @@ class Observer(object):
         """Return how the next start of the same version would differ, given the current observation."""
         return []
 
+    def pending_findings(self, differences):
+        # type: (list[rule.Difference]) -> list[dict[str, t.Any]]
+        """Return the product's own findings against a restart, given the result of pending_differences()."""
+        return []
+
+    def stored_with_data(self, now):
+        # type: (dict[str, t.Any]) -> list[rule.Difference]
+        """Return the items that are part of the data, and so disappear if the server gets other directories."""
+        return []
+
     def files_read_at_start(self):
         # type: () -> list[str]
         """Return the files whose edits pending_differences() may miss. Call that first."""
         return self.config_files()
+
+    def start_files(self, paths):
+        # type: (t.Sequence[str]) -> staleness.StartFiles
+        """Return some files that the server reads at its start, to find their edits. Raises FleetError."""
+        by_name = {runtime().layout.server_path(path): runtime().live_path(path) for path in paths}
+        pids = [process["pid"] for process in self.processes]
+        earlier = self.params.get("last_restart") or {"sightings": {}, "record": ""}
+        restarted_at = os.path.getmtime(earlier["record"]) if os.path.exists(earlier["record"]) else 0.0
+        return staleness.StartFiles(by_name, pids, earlier["sightings"], restarted_at, self.content_digests)
+
+    def content_digests(self, path):
+        # type: (str) -> list[str]
+        """See the parameter digests_of of StartFiles."""
+        return staleness.file_digests(path)
 
     def test_start(self):
         # type: () -> str
@@ -278,21 +302,22 @@ class Observer(object):
         for process in self.processes:
             sockets.update(sockets_by_pid[process["pid"]])
         if not sockets:
-            sockets = self._sockets_behind_url()
+            for process in self.processes_behind_url():
+                sockets.update(listeners.sockets_of(process["pid"]))
         for name in self.helpers:
             for process in runtime().processes(name):
                 sockets.update(listeners.sockets_of(process["pid"]))
         return sockets
 
-    def _sockets_behind_url(self):
-        # type: () -> set[listeners.Socket]
-        """Return the sockets of the host's process that listens on the URL's port, whatever its name."""
+    def processes_behind_url(self):
+        # type: () -> list[dict[str, t.Any]]
+        """Return pid and started of the host's process that listens on the URL's port, whatever its name."""
         if not self.probe or runtime().selection:
-            return set()
+            return []
         listening = procfs.serving(self.probe.port)
         if not listening:
-            return set()
-        return listeners.sockets_of(listening.pid)
+            return []
+        return [{"pid": listening.pid, "started": listening.started}]
 
     def _serves_url(self, sockets):
         # type: (set[listeners.Socket]) -> bool
@@ -325,7 +350,7 @@ class Observer(object):
     def _anonymous(self):
         # type: () -> dict[str, t.Any]
         """Observe the kind anonymous, with a GET of the URL."""
-        path = _path_of(self.params["url"])
+        path = path_of(self.params["url"])
         is_refused = self.status("GET", path) in (401, 403)
         return {"anonymous": {"GET " + path: rule.REFUSED if is_refused else rule.ALLOWED}}
 

@@ -15,9 +15,11 @@ __metaclass__ = type
 import os
 import re
 
+from ... import _annotations as t  # noqa: F401
 from ..._host import execution, files, links, procfs
 from ..._host.job import finish
-from ..._runtime.host import Launcher, Limits
+from ..._runtime.current import runtime
+from ..._runtime.host import Limits
 from ..._service.observer import SECRET_NAME
 from ..config import erlang, live_file
 
@@ -53,7 +55,7 @@ def problem(pid, etc, settings):
     environ = {name: value for name, value in environ.items() if name in erlang.INHERITED}
     root = os.path.normpath(procfs.flag_value(running, "root"))
     program = os.path.join(environ.get("BINDIR", root), "erlexec")
-    launcher = Launcher(program, procfs.user_name(procfs.account_of(pid)[0]), procfs.service_unit(pid))
+    launcher = runtime().launcher(program, procfs.user_name(procfs.account_of(pid)[0]), procfs.service_unit(pid))
     home = execution.shared_temporary_directory("dbfleet-rehearsal-")
     try:
         last_ini = os.path.join(home, "test.ini")
@@ -95,12 +97,14 @@ def _own_arguments(vm_args):
 
 
 def _outcome(launcher, home, argv, environ, settings):
-    # type: (Launcher, str, list[str], dict[str, str], dict[tuple[str, str], str]) -> str
+    # type: (t.Any, str, list[str], dict[str, str], dict[tuple[str, str], str]) -> str
     """Run the server until it exits, and return its problem or ""."""
     log = os.path.join(home, "log")
     with links.create(log) as output:
         process = launcher.start(home, argv, environ, output, Limits(seconds=SECONDS, memory=0))
     code = finish(process, 2 * SECONDS)
+    if code is None:  # a container has no time limit of its own
+        process.kill()
     lines = [line.strip() for line in procfs.read_text(log).splitlines() if line.strip()]
     if STARTED in lines:
         return ""

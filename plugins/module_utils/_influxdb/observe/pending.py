@@ -26,7 +26,7 @@ from ..._evidence import Remark
 from ..._host import procfs
 from ..._host.paths import list_dir
 from ..._runtime.current import runtime
-from ..._service import rule
+from ..._service import listeners, rule
 from ..._service.observer import concealed
 from ..._version_rules.influxdb import REPORTS_SETTINGS
 from ..formats.shard import present
@@ -140,6 +140,16 @@ def differences_of_v1(now, configured):
         if observed not in (None, next_access[request]):
             differences.append(rule.Difference("anonymous", request, observed, next_access[request]))
     return differences
+
+
+def tls_differences(probe, will_use_https):
+    # type: (t.Any, bool) -> list[rule.Difference]
+    """Return the difference if the next start turns HTTPS on or off. probe: the one that reaches the running API."""
+    uses_https = probe.url.startswith("https:")
+    if uses_https == will_use_https:
+        return []
+    before, after = (rule.ON, rule.OFF) if uses_https else (rule.OFF, rule.ON)
+    return [rule.Difference("tls", listeners.name_of("TCP", probe.port), before, after)]
 
 
 def listener_differences(running, configured):

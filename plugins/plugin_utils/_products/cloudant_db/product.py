@@ -14,6 +14,7 @@ from ..._node.product import (
     Health,
     Installation,
     Product,
+    Restarter,
     Routine,
     api_health,
     crosses,
@@ -80,6 +81,9 @@ def _change_footprint(facts: Facts) -> Iterator[str]:
 
 
 def restart_footprint(facts: Facts) -> Iterator[str]:
+    if summary_of(facts).get("product") == "cloudant":
+        yield "Sets maintenance mode with CAST until the node has caught up"
+        return
     yield Routine("Starts a test server on loopback ports, on empty directories")
     yield from _maintenance_footprint(facts)
 
@@ -159,8 +163,6 @@ PRODUCT = Product(
         rejoin.verify_cluster,
         plain_restart.record_restart_baseline,
         plain_restart.prepare_plain_restart,
-        plain_restart.stop_for_hook,
-        plain_restart.restart_server,
         plain_restart.fail_restart,
         rollback.prepare_rollback,
         rollback.undo,
@@ -177,7 +179,7 @@ PRODUCT = Product(
     carries_phase_start=True,
     rollback_footprint=rollback_footprint,
     restart_footprint=restart_footprint,
-    restarts=True,
+    restarter=Restarter(plain_restart.stop_for_hook, plain_restart.restart_server),
     can_stay_out=can_stay_out,
     start_needs=lambda db: db.start_needs,
     kept_paths=lambda db: db.kept_paths,

@@ -18,6 +18,8 @@ import glob
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ....module_utils._host import restart_record
+from ....module_utils._product_names import INFLUXDB
 from ....module_utils._release import is_open_cluster, number
 from ....module_utils._version_rules.influxdb_clustered import CLUSTER, ENTERPRISE
 from ..._node.changes import open_entry, package_facts, recovery, revision_facts, swap_id, unfinished, unverified
@@ -34,6 +36,7 @@ from ..influxdb import settings as influxdb_settings
 from ..influxdb.keys import PATHS
 from ..influxdb.records import EnterpriseNode
 from ..influxdb.unit import keeps_unit
+from ..influxdb.verification import current_http
 
 META = "meta"
 DATA = "data"
@@ -134,6 +137,14 @@ def configured(info: EnterpriseNode, config: Facts, path: str, host: str) -> Ent
     if not resume and _was_stopped_for_rollback(info):
         node["resume"] = rollback_state(node)["last"]
     return node
+
+
+def with_unfinished_restart(node: EnterpriseNode) -> EnterpriseNode:
+    """Mark a node as interrupted, which excuses it with its peers, and lets it go first."""
+    return {
+        **node,
+        "resume": {"id": restart_record.change_id(INFLUXDB), "source": node["version"], "target": node["version"]},
+    }
 
 
 def _was_stopped_for_rollback(info: EnterpriseNode) -> bool:
@@ -305,7 +316,7 @@ def addresses(records: Sequence[EnterpriseNode], kind: str) -> list[dict[str, An
 def endpoints(records: Sequence[EnterpriseNode]) -> list[dict[str, Any]]:
     """Return the option data_nodes of influxdb_cluster_info, for the data nodes whose cluster address is known."""
     return [
-        {**node["address"], "address": node["member"]["address"], "ssl": node["settings"]["http"]["https"]}
+        {**node["address"], "address": node["member"]["address"], "ssl": current_http(node)["https"]}
         for node in records
         if node["kind"] == DATA and node.get("member")
     ]
@@ -320,7 +331,7 @@ def started_uniform(records: Sequence[EnterpriseNode]) -> bool:
 
 def uses_https(records: Sequence[EnterpriseNode], kind: str) -> bool:
     """Return whether the nodes of one kind use HTTPS. All of a cluster do, or none."""
-    return any(node["settings"]["http"]["https"] for node in records if node["kind"] == kind)
+    return any(current_http(node)["https"] for node in records if node["kind"] == kind)
 
 
 # The plan and the swap
@@ -358,7 +369,7 @@ def _rank_in_cluster(node: EnterpriseNode, rank_in_group: int, direction: str) -
     else:
         group = "followers"
     order = ["followers", "leader", "data nodes"]
-    if direction != "upgrade":  # data nodes must never be newer than meta nodes
+    if direction not in ("upgrade", "restart"):  # data nodes must never be newer than meta nodes
         order.reverse()
     return order.index(group) * RANKS_PER_GROUP + rank_in_group
 

@@ -8,7 +8,7 @@ import json
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import start
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import container_checks, start
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import selection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.restart import check_unfinished_changes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import restart
@@ -41,25 +41,33 @@ def server(note=None, request="", direction="restart", installed="1.8.10", state
     return fleet, modules
 
 
+def pending(**result):
+    return lambda **_options: result
+
+
+def written_note(modules):
+    return json.loads(modules.arguments("node_note")[-1]["content"])
+
+
 def ids(fleet):
     return [entry["id"] for entry in fleet.findings]
 
 
 def test_a_server_without_a_reason_gets_neither_a_restart_nor_its_findings():
     fleet, _modules = server(fleet_hook_files=HOOK)
-    assert not restart.decide(fleet, {"reasons": [], "findings": [EXPOSES], "is_complete": True})
+    assert not restart.decide(fleet, pending(reasons=[], findings=[EXPOSES], is_complete=True))
     assert fleet.is_at_target("1.8.10")
     assert ids(fleet) == []
 
 
 def test_a_request_restarts_a_server_once():
     fleet, modules = server({"requests": ["june"]}, "july")
-    assert restart.decide(fleet, {"findings": [EXPOSES]})
+    assert restart.decide(fleet, pending(findings=[EXPOSES]))
     assert ids(fleet) == ["access-anonymous"]
     restart.finish(fleet)
-    note = json.loads(modules.arguments("node_note")[0]["content"])
+    note = written_note(modules)
     assert modules.arguments("node_swap")[0]["state"] == "cleared"
-    assert [restart.decide(server(note, name)[0], {}) for name in ("june", "july", "august")] == [False, False, True]
+    assert [restart.decide(server(note, name)[0], None) for name in ("june", "july", "august")] == [False, False, True]
 
 
 @pytest.mark.parametrize("value", [True, "yes", "1"])
@@ -70,7 +78,7 @@ def test_a_request_needs_a_name(value):
 
 def test_a_hook_that_has_failed_is_repeated():
     fleet, _modules = server({"hook": "due"}, fleet_hook_files=HOOK)
-    assert restart.decide(fleet, {})
+    assert restart.decide(fleet, None)
 
 
 @pytest.mark.parametrize(
@@ -78,7 +86,7 @@ def test_a_hook_that_has_failed_is_repeated():
 )
 def test_a_resumed_restart_does_not_repeat_a_hook_that_has_succeeded(hook, is_open, runs):
     fleet, _modules = server({"hook": hook}, "july", state={"open": OPEN if is_open else {}}, fleet_hook_files=HOOK)
-    restart.decide(fleet, {})
+    restart.decide(fleet, None)
     restart.begin(fleet)
     assert fleet.runs_stop_hook == runs
 
@@ -86,7 +94,7 @@ def test_a_resumed_restart_does_not_repeat_a_hook_that_has_succeeded(hook, is_op
 def test_a_version_that_the_hook_has_changed_refuses_the_next_run_too():
     fleet, _modules = server(installed="1.12.4", state={"open": OPEN})
     fleet.node = {"version": "1.12.4"}
-    assert restart.decide(fleet, {})
+    assert restart.decide(fleet, None)
     assert ids(fleet) == ["version-changed"]
 
 
@@ -109,13 +117,9 @@ def test_a_restart_and_a_version_change_wait_for_each_other(direction, role, sta
     assert ids(fleet) == expected
 
 
-@pytest.mark.parametrize(
-    ("role", "container"),
-    [("influxdb_legacy", False), ("influxdb_enterprise", False), ("influxdb_to_enterprise", False), ("influxdb", True)],
-)
-def test_other_installations_are_refused(role, container):
+@pytest.mark.parametrize("role", ["influxdb_legacy", "influxdb_to_enterprise"])
+def test_other_installations_are_refused(role):
     fleet, _modules = server(role=role)
-    fleet.runtime = {"selection": {"name": "db"}} if container else {}
     with pytest.raises(FleetError, match="does not support"):
         selection._require_restart_support(fleet)
 
@@ -139,3 +143,41 @@ def test_haproxy_must_have_the_servers_of_its_edited_configuration():
     expected = records.servers_after_restart(before, ["db/a", "db/c", "db/d", "other/e"])
     now = {"error": "", "servers": ["db/a", "db/c", "db/d", "other/e"], "up": ["db/a"]}
     assert peers.server_differences(expected, now) == ["db/d is not up"]
+
+
+def test_the_next_run_gets_the_sightings_of_a_restart():
+    sightings = {"/etc/a.conf": {"changed_at": 9e9, "running": [[7, 1]]}}
+    fleet, modules = server()
+    restart.decide(fleet, pending(reasons=["Changed"], sightings=sightings))
+    restart.begin(fleet)
+    calls = []
+    restart.decide(server(written_note(modules))[0], lambda **options: calls.append(options) or {})
+    assert calls[0]["last_restart"]["sightings"] == sightings
+
+
+@pytest.mark.parametrize("is_resumed", [False, True])
+def test_hidden_data_accepts_no_other_harm(is_resumed):
+    fleet, modules = server(fleet_accept="data-hidden")
+    restart.decide(
+        fleet, pending(reasons=["Not in force"], findings=[finding("data-hidden", "blocker", "Gone", "undo")])
+    )
+    if is_resumed:
+        restart.begin(fleet)
+        fleet, _modules = server(written_note(modules), state={"open": OPEN}, fleet_accept="data-hidden")
+        restart.decide(fleet, pending())
+    assert fleet.accept == ["data-hidden", "data-missing", "answers-differ"]
+
+
+@pytest.mark.parametrize(
+    ("is_kept", "changes_image", "expected"),
+    [(True, False, []), (False, False, ["container-edited"]), (True, True, ["container-pending"])],
+)
+def test_only_a_replaced_container_loses_its_edits(is_kept, changes_image, expected):
+    container = {"is_kept": is_kept, "changes_image": changes_image, "reference": "influxdb:latest"}
+    findings = container_checks.for_restart(container, [finding("container-edited", "blocker", "Lost", "mount it")])
+    assert [entry["id"] for entry in findings] == expected
+
+
+def test_a_drained_data_node_has_an_unfinished_restart():
+    marker = {"influxdb_enterprise": {"balancers": [{}], "change": "influxdb_restart"}}
+    assert restart.is_unfinished(server(role="influxdb_enterprise", state={"open": marker})[0])
