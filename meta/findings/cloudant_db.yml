@@ -105,6 +105,14 @@ defaults-differ:
   severity: [warning, info]
   meaning: The new version changes defaults. In CouchDB, those that are not known to refuse requests are release notes.
   action: Adapt the applications, or set the listed values in `local.ini`.
+downgrade-settings:
+  severity: error
+  meaning: Until its downgrade, CouchDB could write checksums or password hashes that the old version cannot read.
+  action: Turn both off, as [Downgrading CouchDB](../rollback.md#downgrading-couchdb) shows.
+downgrade-unreadable:
+  severity: error
+  meaning: The old version cannot read some databases, normally because of their xxHash checksums.
+  action: Compact them, as [Downgrading CouchDB](../rollback.md#downgrading-couchdb) shows.
 features-lost:
   severity: blocker
   meaning: A feature or search index that works now is missing after the change, or in the new cluster.

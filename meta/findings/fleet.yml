@@ -226,6 +226,22 @@ disk-space:
   severity: error
   meaning: The backup and the packages need more space than the state directory has.
   action: Free disk space, or set `fleet_state_dir`.
+downgrade-no-return:
+  severity: error
+  meaning: The installed package is not cached and cannot be rebuilt, so a failed downgrade could not return to it.
+  action: Put it into the package manager's cache, or reinstall it.
+downgrade-unheld:
+  severity: warning
+  meaning: Nothing holds the package, so a system update can undo the downgrade.
+  action: Set `fleet_hold=true`, and correct the version in whatever manages the host.
+downgrade-unsupported:
+  severity: error
+  meaning: The product, the versions or the installation rule out a [downgrade](../rollback.md#downgrading-an-upgrade-from-outside).
+  action: Follow the message, or return to a full backup with the `restore` playbook.
+downgrade-untried:
+  severity: blocker
+  meaning: The old version cannot be tried on a clone of the data before a downgrade.
+  action: Fix the cause, such as too little disk space. Or take a full backup, and accept the finding.
 failed-before:
   severity: warning
   meaning: The last attempt to install this package on the node failed.
@@ -511,11 +527,11 @@ rollback-none:
 rollback-removed:
   severity: error
   meaning: The `cleanup` playbook removed the backup that the rollback needs.
-  action: Return to a full backup with the `restore` playbook, or restore your own.
+  action: Downgrade with `fleet_rollback_version` and `fleet_rollback_package`, return to a full backup with the `restore` playbook, or restore your own.
 rollback-version:
   severity: error
   meaning: Undoing the node's last upgrade does not lead to `fleet_rollback_version`.
-  action: Roll back one upgrade at a time, correct the version, or exclude the node.
+  action: Roll back one upgrade at a time, correct the version, or exclude the node. After an upgrade from outside, set `fleet_rollback_package`.
 rollouts-differ:
   severity: error
   meaning: The selected nodes would undo different rollouts, or a later upgrade has begun and changed none of them.

@@ -114,6 +114,10 @@ tasks-failing:
   severity: warning
   meaning: The last run of a task, check or notification rule has failed, although it has succeeded before.
   action: Read the log of its runs, and correct or deactivate it. If an upgrade broke it, you can roll back.
+tokens-lost:
+  severity: blocker
+  meaning: A downgrade to 2.7 deletes the tokens of which only the hash is known.
+  action: Turn `use-hashed-tokens` off, restart the server and give their clients new tokens; or accept the finding.
 users-limited:
   severity: [info, warning]
   meaning: Administrators of 1.x can only read and write in 2.x, and users without grants are left out.

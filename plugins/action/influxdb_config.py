@@ -110,10 +110,9 @@ class ActionModule(Action):
 
     def _run(self) -> Result:
         is_rollback = self.task.args.get("direction") == "rollback"
-        needed = "backup_dir" if is_rollback else "packaged"
         for name in VERSIONS:
             require_quoted_version(name, self.task.args.get(name))
-        options = self._validate({**ARGUMENTS, needed: {"type": "str", "required": True}})
+        options = self._validate({**ARGUMENTS, "packaged": {"type": "str", "required": not is_rollback}})
         for name in VERSIONS:
             options[name] = version_text(options.get(name))
         if is_rollback:
@@ -164,13 +163,16 @@ class ActionModule(Action):
         path = options["path"]
         swap_dir = f"{options['backup_dir']}/swap"
         content = self._read(path)
-        before = json.loads(self._read(f"{swap_dir}/before.json"))
+        before: dict[str, Any] = {"files": [], "tracks_edits": True}  # of an upgrade that has replaced no file
+        placed_digests = {}
+        if options["backup_dir"]:
+            before = json.loads(self._read(f"{swap_dir}/before.json"))
+            placed_digests = json.loads(self._read(f"{swap_dir}/placed.json", default=b"{}"))
         saved_path = _saved_path(before, swap_dir, path)
         current = decode(content)
         saved = decode(self._read(saved_path))
         printed = self._print_config(options["program"], "/dev/null")
         defaults = printed["stdout"] if printed["rc"] == 0 else ""  # a broken binary is a reason to roll back
-        placed_digests = json.loads(self._read(f"{swap_dir}/placed.json", default=b"{}"))
         is_placed = hashlib.sha256(content).hexdigest() in placed_digests.values()
 
         old_version = options["to_version"]

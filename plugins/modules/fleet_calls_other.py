@@ -42,6 +42,7 @@ def payload():
     # pylint: disable=unused-import
     from ..module_utils._operations import (  # noqa: F401
         cloudant_security_sync,
+        cloudant_trial,
         http_info,
         influxdb_fingerprint,
         influxdb_join,

@@ -57,7 +57,9 @@ options:
     description: The text of the configuration in the package of the new version. Required with O(direction=upgrade).
     type: str
   backup_dir:
-    description: The directory of the upgrade, C(backup/ID) below the state directory. Required with O(direction=rollback).
+    description:
+      - For O(direction=rollback), the directory of the upgrade, C(backup/ID) below the state directory.
+      - Without it, the current file stays, and the findings name the settings that O(to_version) does not read.
     type: str
     version_added: 0.2.0
   from_version:

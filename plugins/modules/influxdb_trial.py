@@ -160,6 +160,10 @@ options:
     description: To try a rollback of InfluxDB 2, the bolt file from before the upgrade. The clone gets its schema.
     type: path
     version_added: 0.2.0
+  downgrade_to:
+    description: To try a downgrade of InfluxDB 2 without O(earlier_bolt), the version whose schema the clone gets, from 2.7 on.
+    type: str
+    version_added: 0.8.0
   conversion:
     description: Convert the clone of 1.x for InfluxDB 2, which gets O(token) as its operator token and O(config) in TOML.
     type: dict

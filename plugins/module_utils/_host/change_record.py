@@ -10,6 +10,7 @@
       run       that of its latest swap
       stopped   the swap has stopped the service
       adopted   a version that was installed from outside afterwards, and that a later run had as its target
+      is_downgrade  the upgrade was made from outside, and a run has begun to undo it (downgrade_record.py)
       moved     if the new version has its own copy of the data: old, new, time and buckets of conversion.json
     open      by role: what it needs to return the node to service, for as long as that is due
 
@@ -27,7 +28,7 @@ from .. import _annotations as t  # noqa: F401
 from .. import _product_names
 from .._errors import FleetError
 from .._node_state import APPLIED, BEGUN, UNDONE
-from . import latest, restart_record
+from . import downgrade_record, latest, restart_record
 from .files import remove_file
 from .paths import list_dir, os_path, path_text, status
 from .store import make_dir, read_json, write_json
@@ -67,7 +68,12 @@ def read(state_dir):
     for swap_path in _swap_paths(state_dir):
         _apply_swap(record["changes"], read_json(swap_path))
     for change in record["changes"]:
-        conversion = read_json(os.path.join(state_dir, "backup", change["id"], "conversion.json"))
+        backup_dir = os.path.join(state_dir, "backup", change["id"])
+        if downgrade_record.version_of(backup_dir):
+            change["is_downgrade"] = True
+        elif os.path.isdir(os.path.join(backup_dir, "swap")):  # an upgrade of ours has the same id now
+            change.pop("is_downgrade", None)
+        conversion = read_json(os.path.join(backup_dir, "conversion.json"))
         if "time" in conversion:
             change["moved"] = {key: conversion[key] for key in MOVED_KEYS if key in conversion}
     return record

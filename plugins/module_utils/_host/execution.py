@@ -76,6 +76,21 @@ def self_extracting(argv):
     _remove_own(directory)
 
 
+@contextlib.contextmanager
+def program_directory(needed_bytes):
+    # type: (int) -> t.Iterator[str]
+    """Yield the path for a temporary directory from which any user can run programs."""
+    problem = _problem_of_copies(needed_bytes)
+    if problem:
+        raise FleetError("no program can run from {0}: {1}".format(COPIES, problem))
+    directory = os.path.join(COPIES, str(os.getpid()), "unpacked")
+    links.make_dirs(os.path.dirname(directory), 0o755)
+    try:
+        yield directory
+    finally:
+        _remove_own(directory)
+
+
 def _remove_own(path):
     # type: (str) -> None
     """Remove an entry of this process in COPIES, and the directories that this leaves empty."""

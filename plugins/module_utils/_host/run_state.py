@@ -48,6 +48,7 @@ These are in the backup directory of a change:
     checked-rollback.json       the same from the rollback's preflight
     proved.json, accepted.json  the successful comparison, or the loss that the operator accepted
     upgrade-verdict.json        the upgrade's verdict, moved there when a rollback begins
+    downgrade.json              the upgrade was made from outside, and the directory is that of its downgrade
     servers.json                InfluxDB 2: the package, paths and address of both versions
     cluster.json                InfluxDB 0.7 and 0.8: the members. CouchDB: also _security and the file formats
 """
@@ -61,7 +62,7 @@ import os
 from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError
 from .._product_names import COUCHDB, INFLUXDB, concerns
-from . import change_record, journal, latest, lock, restart_record
+from . import change_record, downgrade_record, journal, latest, lock, restart_record
 from .binding import Binding
 from .copies import CLEANED
 from .job import Lock, wait_until
@@ -83,6 +84,7 @@ def state(state_dir, product=""):
     record = change_record.read(state_dir)
     backups_dir = os.path.join(state_dir, "backup")
     has_influxdb = concerns(INFLUXDB, product)
+    backup_ids = [name for name in backups(backups_dir) if concerns(name, product)]
     return {
         "changes": [change for change in change_record.history(record) if concerns(change["id"], product)],
         "open": {role: details for role, details in record["open"].items() if concerns(role, product)},
@@ -95,7 +97,8 @@ def state(state_dir, product=""):
         "installation": installation(state_dir, product),
         "join": join(state_dir) if has_influxdb else None,
         "journal": {"entries": len(entries), "last": entries[-1]} if entries else None,
-        "backups": [name for name in backups(backups_dir) if concerns(name, product)],
+        "backups": backup_ids,
+        "downgrades": [name for name in backup_ids if downgrade_record.version_of(os.path.join(backups_dir, name))],
         "unproved": [change for change in unverified(backups_dir) if concerns(change["id"], product)],
         "unreadable": unreadable(state_dir),
         "undo": undoable_restores(state_dir, product),

@@ -38,6 +38,7 @@ ARGUMENTS = dict(
     wal_dir=REQUIRED_PATH,
     backup_dir={"type": "path"},
     restore={"type": "bool", "default": False},  # the rollback restores the snapshot
+    downgrade_to={"type": "str"},  # the version, if the rollback undoes an upgrade from outside
     token={"type": "str", "no_log": True},  # the operator token, which a rollback keeps even if it is hashed
     period={"type": "int", "default": 604800},  # a measurement with a point in these last seconds is in use
     read_back={"type": "dict", "options": CONNECTION},

@@ -11,12 +11,21 @@ __metaclass__ = type
 import copy
 
 from .. import _annotations as t  # noqa: F401
-from .._host import change_record
+from .._host import change_record, downgrade_record
 
+DOWNGRADE = {
+    "id": {"type": "str", "required": True},
+    "attempt": {"type": "str", "required": True},
+    "version": {"type": "str", "required": True},
+    "package": {"type": "dict", "required": True},  # name, and version with the revision
+    "service": {"type": "str", "required": True},
+    "notes": {"type": "dict", "default": {}},  # the product's further files: text by relative path
+}
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "open": {"type": "dict", "default": {}},  # by role: what returns the node to service; empty removes the entry
     "adopted": {"type": "dict", "default": {}},  # by change: a version to keep that the change did not install
+    "downgrade": {"type": "dict", "options": DOWNGRADE},  # creates its backup directory
 }
 SPEC = {"argument_spec": ARGUMENTS}  # type: dict[str, t.Any]
 
@@ -34,7 +43,9 @@ def execute(params, check_mode):
         if change["id"] in params["adopted"]:
             change["adopted"] = params["adopted"][change["id"]]
 
-    changed = record != before
+    changed = record != before or bool(params.get("downgrade"))
     if changed and not check_mode:
         change_record.save(params["state_dir"], record)
+        if params.get("downgrade"):
+            downgrade_record.begin(params["state_dir"], params["downgrade"])
     return {"changed": changed}

@@ -59,6 +59,7 @@ ADMIN_ONLY_PURGE = V2_3.begins("_purge and _purged_infos_limit are restricted to
 SYNC_SHARDS = V2_3.begins("/{db}/_sync_shards exists.", at=(2, 3, 1))
 
 V3_0 = TABLE.row((3, 0), new_disk_format=True, new_password_hash=False)  # disk format 8
+OLDEST_DOWNGRADE = V3_0.series  # Earlier series cannot read its disk format.
 NEEDS_ADMINISTRATOR = V3_0.begins("The server refuses to start without an administrator.")
 OLD_APIS = V3_0.ends("Port 5986, replication endpoints without a URL, and the fields disk_size and data_size exist.")
 NODE_PROXY = V3_0.begins("/_node/{name}/ replaces the node-local port, and /_node/_local reports the node's name.")

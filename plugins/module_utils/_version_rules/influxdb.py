@@ -125,6 +125,7 @@ REFUSES_MIXED_DELETES = V1_7.begins("A delete fails in a database with both inme
 TOKEN_HEADER = V1_7.begins("A client can log in with the header Token USER:PASSWORD.", at=(1, 7, 3))
 
 V1_8 = TABLE.row((1, 8), new_tsi1_format=False, misread_files=())
+OLDEST_V1_DOWNGRADE = V1_8.series  # Earlier series need what only our own upgrade saves.
 ASSUMED_API_VERSION = (1, 8, 0)  # For a server whose version cannot be parsed.
 ASSUMED_DEFAULTS_VERSION = "1.8.10"  # Its defaults apply until the package or the server reports a version.
 
@@ -169,6 +170,7 @@ V2_6 = TABLE.row((2, 6), new_tsi1_format=False, misread_files=())
 QUEUE_AGE_IN_SECONDS = V2_6.begins("A replication's maxAgeSeconds counts seconds, no longer nanoseconds.")
 
 V2_7 = TABLE.row((2, 7), new_tsi1_format=False, misread_files=())
+OLDEST_V2_DOWNGRADE = V2_7.series  # _influxdb/v2/downgrade.py can derive its schema from that of every later row.
 LOGIN_CHECKS_LENGTH = V2_7.begins("A password of under 8 characters fails, also for a converted user.", at=(2, 7, 6))
 
 V2_8 = TABLE.row((2, 8), new_tsi1_format=False, misread_files=())

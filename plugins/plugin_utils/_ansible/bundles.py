@@ -47,6 +47,7 @@ _INFLUXDB = {
 }
 _OTHER = {
     "cloudant_security_sync",
+    "cloudant_trial",
     "http_info",
     "influxdb_fingerprint",
     "influxdb_join",

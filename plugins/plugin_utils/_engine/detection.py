@@ -81,6 +81,7 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
     if not is_reachable:
         unreachable_reason = str(facts.get("fleet_unreachable") or LOST)
     is_rolled_back = bool(facts.get("fleet_is_rolled_back")) and not recorded_change(facts)  # a join sets that later
+    needs_package = bool(facts.get("fleet_is_downgrade") or facts.get("fleet_downgrade_errors"))
     side_effects = []
     if node:
         side_effects = footprint(facts, direction)
@@ -96,7 +97,8 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
         "path": node.get("path") or "",
         "unfinished": recovery.get("unfinished"),
         "last": recovery.get("last"),
-        "rollback_removed": not is_rolled_back and _rollback_removed(facts, version),
+        "rollback_removed": not is_rolled_back and not needs_package and _rollback_removed(facts, version),
+        "needs_downgrade": needs_package,
         "rolled_back": is_rolled_back,
         "latest_upgrade": facts.get("fleet_latest_upgrade") or {},
         "has_outside_peers": bool(facts.get("fleet_peers")),
@@ -151,6 +153,8 @@ def footprint(facts: Facts, direction: str = "upgrade") -> list[str]:
     elif change:
         rollback_footprint = product.rollback_footprint or product.footprint
         lines += rollback_footprint(facts)
+        if facts.get("fleet_is_downgrade"):
+            lines.append(Routine("Rebuilds the installed package, unless it is cached, in case the downgrade fails"))
     return lines
 
 

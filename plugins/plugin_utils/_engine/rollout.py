@@ -17,11 +17,11 @@ from enum import Enum, auto
 
 from ...module_utils._text import plural
 from .._plan.amounts import count_of
-from .._plan.model import RECOVER, ROLLOUTS, release_of
+from .._plan.model import RECOVER, ROLLBACK, ROLLOUTS, release_of
 from .._plan.skipping import left_out_with
 from .._plan.verdict import names
 from .._records.change import CLUSTER_REFUSED, DEADLINE, Outcome
-from .._records.plan import PlanRecord
+from .._records.plan import PlanEntry, PlanRecord
 from .._report.status import stops
 
 MIN_FAILURES = 2
@@ -50,6 +50,10 @@ States = Mapping[str, State]
 _STARTED = (State.WAITING, State.SUCCEEDED, State.FAILED, State.RELAPSED)
 
 
+def _is_downgrade(plan: PlanRecord, node: PlanEntry) -> bool:
+    return plan["direction"] == ROLLBACK and node["state"] == "upgrade" and bool(node.get("package"))
+
+
 @dataclass(frozen=True)
 class Rollout:
     """What the policy needs of a plan. Waves count from 1."""
@@ -62,6 +66,7 @@ class Rollout:
     skips_left: int  # of fleet_skip_refused, after the plan's own
     canaries: Collection[str]
     releases: Mapping[str, str]  # by node
+    downgrades: Collection[str] = ()  # their clusters change only if every member is ready
     postponed: Collection[str] = ()  # by fleet_pause_after; they take part only in their cluster's full backup
 
     @classmethod
@@ -80,6 +85,7 @@ class Rollout:
             skips_left=count_of(plan["skip_refused"], len(plan["nodes"])) - len(skipped),
             canaries=set(plan["canaries"]),
             releases=releases,
+            downgrades=[node["name"] for node in plan["nodes"] if _is_downgrade(plan, node)],
             postponed=[node["name"] for node in plan["nodes"] if node["state"] == "later"],
         )
 
@@ -135,9 +141,9 @@ class Rollout:
         has_started = self.has_started(states)
         if is_late and not has_started and not is_soaking:  # a run without progress must not look like a pause
             stop_reason = stop_reason or NO_TIME
-        refused_member = {}
-        if self.direction in ROLLOUTS:
-            refused_member = {self.cluster_of[name]: name for name in _having(states, states, State.NOT_READY)}
+        holding_their_cluster = states if self.direction in ROLLOUTS else self.downgrades
+        not_ready = _having(holding_their_cluster, states, State.NOT_READY)
+        refused_member = {self.cluster_of[name]: name for name in not_ready}
         canaries = self._started_canaries(states)
 
         decisions: dict[str, Outcome] = {}

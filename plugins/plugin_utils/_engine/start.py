@@ -91,7 +91,7 @@ def _read_input(result: RunStart, run: RunInfo, hostvars: HostVars, selection: H
         result["peers"] = outside_peers(hosts, hostvars, selection)
     if direction == "upgrade":
         result["packages"] = packages(hosts, hostvars, run["path"])
-    elif direction == "backup":
+    elif direction == "backup" or run_settings["rollback_version"]:
         result["packages"] = running_packages(hosts, hostvars)
 
 

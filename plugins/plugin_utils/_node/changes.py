@@ -111,10 +111,16 @@ def is_at(node: Facts, change: Facts, side: Literal["source", "target"], version
     return not tag or tag == revision_tag(_installed_build(node))
 
 
+def upgrade_backups(node: Facts) -> list[str]:
+    """Return the ids of the backups that a rollback can use unasked, which excludes those of downgrades."""
+    state = node["state"]
+    return [backup for backup in state["backups"] if backup not in state.get("downgrades", ())]
+
+
 def last_change(node: Facts, pattern: re.Pattern[str], version: str) -> Change | None:
     """Return the change that led to the installed package and still has its backup, or None."""
     changes = []
-    for backup in node["state"]["backups"]:
+    for backup in upgrade_backups(node):
         match = pattern.match(backup)
         if match and is_at(node, _change(match), "target", version):
             changes.append(_change(match))

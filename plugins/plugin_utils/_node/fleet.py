@@ -51,6 +51,7 @@ from .._records.packages import (
     DisplacedPackage,
     InstallInfo,
     NodePackages,
+    PackageInfo,
     PackagesRead,
     RollbackPackage,
     StagedPackage,
@@ -186,6 +187,9 @@ class Fleet(Scope):
     earlier_runs = Fact[list[str]]([])  # the ids of those that worked on the same upgrade
     latest_upgrade = Fact[LatestUpgrade]({})  # only in a rollback that names neither a run nor a version
     is_rolled_back = Fact(False)  # it already runs the version to which this rollback returns
+    downgrade_package = Fact[PackageInfo]({})  # fleet_rollback_package or its error, with fleet_rollback_version
+    is_downgrade = Fact(False)  # its last change is an upgrade from outside, which this run undoes with that package
+    downgrade_errors = Fact[list[Finding]]([])  # why it cannot have the downgrade that it needs
     is_interrupted = Fact(False)  # an earlier run has begun its upgrade
     is_bystander = Fact(False)  # no run of fleet_rollback_run has changed the node
     staging_wave = Fact(0)  # set while staging is put off until that wave
@@ -227,6 +231,7 @@ class Fleet(Scope):
     full_backup = Fact[FinishedBackup]({})  # it counts only once it is finished
     new_package = Fact[StagedPackage]({})
     old_package = Fact[StagedPackage]({})
+    newer_package = Fact[SwapPackage | None](None)  # the one that a downgrade replaces
     displaced_packages = Fact[list[SwapPackage]]([])
     installer = Fact("")
     rollback_staged = Fact[RollbackPackage]({})

@@ -18,7 +18,7 @@ from typing import Any
 
 from .._records import Facts, Result
 from .._records.change import Swap
-from .._records.packages import DisplacedPackage, InstallInfo, PackageInfo, RollbackPackage, StagedPackage, SwapPackage
+from .._records.packages import InstallInfo, PackageInfo, RollbackPackage, StagedPackage, SwapPackage
 from .._steps.errors import ModuleError
 from .._steps.modules import NODE_INSTALL_INFO, NODE_PACKAGE, NODE_PACKAGE_INFO, NODE_SWAP
 from .._versions import is_ahead, revisions_of, same
@@ -59,14 +59,18 @@ def describe_target(fleet: Fleet, installed: str = "", version: str = "") -> Pac
     version = version or fleet.requested_version
     if is_ahead(installed, version):  # it gets no package, and repositories drop old versions
         return requested
-    name = requested["name"]
-    result = fleet.host.attempt(NODE_PACKAGE_INFO, name=name, version=version, only_newer=same(installed, version))
+    described = from_repositories(fleet, requested["name"], version, only_newer=same(installed, version))
+    fleet.packages = {**fleet.packages, "new": described}
+    return described
+
+
+def from_repositories(fleet: Fleet, name: str, version: str, only_newer: bool = False) -> PackageInfo:
+    """Describe a package of the node's repositories, or return the error."""
+    result = fleet.host.attempt(NODE_PACKAGE_INFO, name=name, version=version, only_newer=only_newer)
     # A node must not choose what the controller uploads or pulls.
     result.pop("path", None)
     result.pop("image", None)
-    described: PackageInfo = {**result, "source": "repository", "name": name}
-    fleet.packages = {**fleet.packages, "new": described}
-    return described
+    return {**result, "source": "repository", "name": name}
 
 
 def find_rollback_package(fleet: Fleet, name: str, version: str, directory: str = "") -> PackageInfo | StagedPackage:
@@ -170,7 +174,7 @@ def stage_packages(fleet: Fleet, name: str, installed: str, sha256: str = "", ol
     fleet.rollback_staged = {}
     if not fleet.has_finding("rollback-none"):
         stage_rollback_package(fleet, old_name or name, installed)
-    fleet.displaced_packages = [_stage_displaced(fleet, package) for package in fleet.displaced]
+    fleet.displaced_packages = [stage_installed(fleet, other["name"], other["version"]) for other in fleet.displaced]
     fleet.host.flush()
     fleet.staged_detail = _describe_staged(fleet)
 
@@ -214,16 +218,18 @@ def stage_rollback_package(fleet: Fleet, name: str, version: str, directory: str
     fleet.rollback_staged = rollback_summary(fleet.old_package, fleet.rollback_package)
 
 
-def _stage_displaced(fleet: Fleet, package: DisplacedPackage) -> SwapPackage:
-    """Stage a package that the upgrade removes and a rollback reinstalls. Return it as an argument of node_swap."""
-    staged = fleet.host.call(
-        NODE_PACKAGE,
-        name=package["name"],
-        version=package["version"],
-        dest=fleet.stage_dir,
-        sources=_installed_sources(fleet),
-    )
-    return swap_package(staged)
+def _installed_options(fleet: Fleet, name: str, version: str) -> Result:
+    return {"name": name, "version": version, "dest": fleet.stage_dir, "sources": _installed_sources(fleet)}
+
+
+def find_installed(fleet: Fleet, name: str, version: str) -> StagedPackage:
+    """Return what stage_installed() would stage, with its source; or the error. Changes nothing."""
+    return fleet.host.dry_run.attempt(NODE_PACKAGE, **_installed_options(fleet, name, version))
+
+
+def stage_installed(fleet: Fleet, name: str, version: str) -> SwapPackage:
+    """Stage an installed package that a change removes, and may have to reinstall. Return it as an argument of node_swap."""
+    return swap_package(fleet.host.call(NODE_PACKAGE, **_installed_options(fleet, name, version)))
 
 
 def _describe_staged(fleet: Fleet) -> str:

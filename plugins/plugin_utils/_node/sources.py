@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from typing import Literal, NamedTuple
+from typing import Literal, NamedTuple, cast
 
 from ...module_utils._errors import FleetError
 from .._inputs.values import package_source
@@ -70,6 +70,16 @@ def packages_of(results: Sequence[RequestedPackage], settings: HostSettings, pro
         "new": _package_of(results, settings, "package", probe),
         "old": _package_of(results, settings, "rollback_package", probe),
     }
+
+
+def downgrade_package_of(results: Sequence[RequestedPackage], settings: HostSettings, probe: str) -> PackageInfo:
+    """Return the node's fleet_rollback_package in a rollback, or {}. An error is returned: the node may not need it."""
+    if not probe or not results:
+        return {}
+    try:
+        return _package_of(results, settings, "rollback_package", probe)
+    except FleetError as error:
+        return cast(PackageInfo, {"failed": True, **error.fields()})
 
 
 def _package_of(

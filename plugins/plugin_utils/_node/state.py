@@ -21,7 +21,7 @@ from .._records import Facts, Finding, Severity
 from .._records.change import LatestUpgrade
 from .._records.node import NodeState
 from .._versions import is_later, parse, same
-from .changes import is_undone, path_of
+from .changes import is_undone, path_of, upgrade_backups
 from .checks import finding
 from .fleet import Fleet
 
@@ -69,7 +69,7 @@ def node_state(
         foreign=foreign,
         unfinished=bool(node["resume"]),
         changes=changes,
-        backups=node["state"]["backups"],
+        backups=upgrade_backups(node),
     )
     state = state_of(evidence, misreads)
     return NodeState(
@@ -82,7 +82,15 @@ def node_state(
         installed=installed,
         running=running,
         latest=changes[-1]["id"] if changes else "",
+        is_after_downgrade=bool(changes) and _is_finished_downgrade(changes[-1], installed),
     )
+
+
+def _is_finished_downgrade(change: Facts, installed: str) -> bool:
+    match = CHANGE.match(change["id"])
+    if not match or not change.get("is_downgrade"):
+        return False
+    return same(match["source"], installed)
 
 
 def api_answer(node: Facts) -> str | None:
@@ -143,6 +151,8 @@ def _is_rolled_back(fleet: Fleet, state: NodeState) -> bool:
         return not is_later(version, wanted)
     if state["undo"]:
         return False
+    if state.get("is_after_downgrade"):  # the journal has no entry of the upgrade that it has undone
+        return True
     latest = fleet.latest_upgrade or _latest_on_record(state)
     return bool(latest) and is_undone(latest, fleet.recovery.get("last"), version)
 

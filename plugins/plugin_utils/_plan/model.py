@@ -231,6 +231,7 @@ class Node:
     has_pending_hooks: bool = False
     is_unverified: bool = False  # the data, after an earlier run's upgrade
     is_rolled_back: bool = False  # as far as this rollback asks for
+    needs_downgrade: bool = False  # then last is an upgrade from outside, or None if a finding rules that out
     latest_upgrade: LatestUpgrade | None = None
     has_outside_peers: bool = False  # its cluster has members that are not selected
     restart_reasons: tuple[str, ...] = ()
@@ -300,6 +301,7 @@ def read_node(entry: Any) -> Node:
         has_pending_hooks=data.flag("hooks_pending", default=False),
         is_unverified=data.flag("unverified", default=False),
         is_rolled_back=data.flag("rolled_back", default=False),
+        needs_downgrade=data.flag("needs_downgrade", default=False),
         latest_upgrade=_read_latest_upgrade(data.part("latest_upgrade")),
         has_outside_peers=data.flag("has_outside_peers", default=False),
         restart_reasons=tuple(data.texts("restart_reasons")),

@@ -630,14 +630,16 @@ GAPS: tuple[Gap, ...] = (
 )
 
 # Advice for a target older than the installed version, by product.
+_HOW_TO_DOWNGRADE = (
+    "Run dbfleet.upgrade.rollback with fleet_rollback_version."
+    " If this collection did not upgrade the node, add fleet_rollback_package"
+)
 DOWNGRADE_ADVICE: Mapping[str, str] = {
-    "influxdb": "If this collection upgraded the node, run dbfleet.upgrade.rollback, which uses the backup in "
-    "fleet_state_dir; otherwise return to a full backup, with dbfleet.upgrade.restore if it is in fleet_backup_dir",
+    "influxdb": f"{_HOW_TO_DOWNGRADE}, which reaches back to 1.8 within 1.x and to 2.7 within 2.x",
     "influxdb_enterprise": "If this collection upgraded the cluster, run dbfleet.upgrade.rollback; otherwise build a cluster of the older "
     "version and restore a backup taken with that version",
     "influxdb_cluster": "If this collection upgraded the cluster, run dbfleet.upgrade.rollback; otherwise install the older packages",
     "cloudant": "Cloudant Local does not support it: build a new cluster of the older version and replicate the data into it",
-    "couchdb": "If this collection upgraded the node, run dbfleet.upgrade.rollback; otherwise build a new cluster of the older "
-    "version and replicate the data into it, or return to a full backup, with dbfleet.upgrade.restore if this collection took it",
+    "couchdb": f"{_HOW_TO_DOWNGRADE}, which works within 3.x. Otherwise replicate the data into a new cluster of the older version",
     "haproxy": "If this collection upgraded the node, run dbfleet.upgrade.rollback; otherwise install the older package by hand",
 }

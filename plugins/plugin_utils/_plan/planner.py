@@ -67,6 +67,7 @@ from .resolve import (
 from .review import refuse_excluded
 from .rollback import (
     plan_rollback,
+    refuse_partial_downgrades,
     refuse_split_clusters,
     refuse_without_backup,
     skip_rolled_back,
@@ -111,6 +112,8 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
         planned = skip_rolled_back(planned, fleet, settings)
         planned, backup_errors = refuse_without_backup(planned, fleet)
         findings += backup_errors
+        planned, downgrade_errors = refuse_partial_downgrades(planned)
+        findings += downgrade_errors
         if not settings.rollback_run and not settings.rollback_version:
             planned, rollout_errors = keep_to_one_rollout(planned, fleet, settings)
             findings += rollout_errors

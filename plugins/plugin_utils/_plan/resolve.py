@@ -260,7 +260,7 @@ def _nearest_series(product: str, numbers: Release) -> str:
 def _explain_gap(product: str, start: Version, target: Version, candidates: Sequence[Path]) -> Refusal:
     """Return the most specific reason why no path was chosen for two supported versions."""
     if target.release < start.release:
-        return Refusal(f"{target} is older than {start}, and downgrades are not supported", DOWNGRADE_ADVICE[product])
+        return Refusal(f"{target} is older than {start}, and an upgrade never downgrades", DOWNGRADE_ADVICE[product])
     for gap in GAPS:
         if gap.product == product and start.release in gap.from_range and target.release in gap.to_range:
             return Refusal(gap.reason, gap.remedy)

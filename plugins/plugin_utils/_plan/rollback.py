@@ -65,6 +65,8 @@ def plan_rollback(node: Node, options: Options) -> PlannedNode:
         return entry
     if change.one_way:
         return _finishing(entry, change)
+    if node.needs_downgrade:
+        return _downgrading(_undoing(entry, change), node)
     return _undoing(entry, change)
 
 
@@ -111,6 +113,27 @@ def _undoing(entry: PlannedNode, change: Change) -> PlannedNode:
         backup_id=change.id,
         steps=(Step("restore and start the old version"), Step("compare the data")),
     )
+
+
+def _downgrading(entry: PlannedNode, node: Node) -> PlannedNode:
+    """Return the entry of a rollback as that of a downgrade. Only such an entry has a package."""
+    return replace(
+        entry,
+        reason=entry.reason or "Downgrade with fleet_rollback_package",
+        package=node.package,
+        steps=(Step("try the old version on a clone"), Step("install and start it"), Step("compare the data")),
+    )
+
+
+def refuse_partial_downgrades(planned: Sequence[PlannedNode]) -> tuple[list[PlannedNode], list[Finding]]:
+    """Refuse the downgrades in a cluster that has a refused member. Return all entries, and the errors."""
+    refused = {entry.cluster: entry.name for entry in planned if entry.state == REFUSED}
+    errors = []
+    for entry in planned:
+        if entry.state == UPGRADE and entry.package and entry.cluster in refused:
+            message = f"Its cluster would keep two versions, because {refused[entry.cluster]} is refused"
+            errors.append(Finding(entry.name, "cluster-incomplete", "error", message, "Fix that node first"))
+    return refuse(planned, errors), errors
 
 
 def skip_rolled_back(planned: Sequence[PlannedNode], nodes: Sequence[Node], options: Options) -> list[PlannedNode]:
@@ -182,7 +205,8 @@ def _backup_removed(node: Node) -> Finding:
         "rollback-removed",
         "error",
         f"Rollback is unavailable: dbfleet.upgrade.cleanup removed the backup of the upgrade to {node.version}",
-        "Stay on this version, or return to a full backup, with dbfleet.upgrade.restore if it is in fleet_backup_dir",
+        "Downgrade with fleet_rollback_version and fleet_rollback_package,"
+        " or return to a full backup, with dbfleet.upgrade.restore if it is in fleet_backup_dir",
     )
 
 

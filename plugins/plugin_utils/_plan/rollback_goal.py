@@ -82,7 +82,7 @@ def _version_error(node: Node, options: Options, is_known: bool) -> Finding | No
     """Return why a node cannot return to the version. is_known: some selected node can, or runs it."""
     wanted = options.rollback_version
     change = node.unfinished or node.last
-    if not node.version:
+    if not node.version or node.needs_downgrade:  # the latter has findings of its own
         return None
     if node.rollback_removed and not change:  # that is an error of its own
         return None
@@ -102,7 +102,7 @@ def _version_error(node: Node, options: Options, is_known: bool) -> Finding | No
         remedy = f"Set fleet_rollback_version={reached}, or exclude the node"
     elif is_later(reached, wanted):
         message = f"It runs {reached}, and has no upgrade to undo that leads back to {wanted}"
-        remedy = "Exclude the node, or return to a full backup with dbfleet.upgrade.restore"
+        remedy = f"To downgrade it, set fleet_rollback_package to the package of {wanted}. Or exclude the node"
     elif is_known:  # the upgrades have not reached it
         return None
     else:

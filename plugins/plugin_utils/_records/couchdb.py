@@ -80,6 +80,16 @@ class CopiesInfo(ModuleResult, total=False):
     reason: str
 
 
+class Trial(ModuleResult, total=False):
+    """The result of cloudant_trial."""
+
+    unreadable: list[str]  # shards, and the node's own databases
+    obstacle: str  # why there is no trial
+    problem: str  # the last output of a server that has not read the clone to its end
+    files: int
+    documents: int
+
+
 class SecuritySync(ModuleResult, total=False):
     """The result of cloudant_security_sync."""
 

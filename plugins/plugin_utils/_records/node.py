@@ -40,6 +40,7 @@ class NodeState(TypedDict, total=False):
     installed: str
     running: str
     latest: str  # the id of the product's last entry in the record
+    is_after_downgrade: bool  # that entry is a downgrade to the installed version
     has_containers: bool  # one of them may respond in place of the service
     is_resolved: bool  # by this run
 

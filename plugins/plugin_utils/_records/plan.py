@@ -37,6 +37,7 @@ class PlannerNode(TypedDict, total=False):
     path: str
     disk: Disk
     snapshot_bytes: int  # the disk space that a snapshot may pin
+    needs_downgrade: bool  # only fleet_rollback_package leads to fleet_rollback_version
     rollback_removed: bool  # the backup of the last upgrade was removed
     rolled_back: bool  # it already runs the version to which the rollback returns
     latest_upgrade: LatestUpgrade

@@ -135,6 +135,11 @@ argument_specs:
     short_description: Stage both packages
     description: Changes only the state directory, and runs the installation in check mode.
     options: *options
+  stage_rollback:
+    author: dbfleet contributors
+    short_description: Stage a downgrade, and try the old version on a clone
+    description: Writes to the state directory, and temporarily to C(/usr/lib/dbfleet). Adds to C(fleet_findings).
+    options: *options
   backup:
     author: dbfleet contributors
     short_description: Back up the configuration, and record members, _security and disk formats

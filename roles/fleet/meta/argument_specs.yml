@@ -49,6 +49,7 @@ argument_specs:
             cache, from the repository if O(fleet_package) names one, or is rebuilt from the installed files.
           - After a rollback with a rebuilt package, the next system update treats your edited configuration files as a conflict. dpkg then prompts you,
             and rpm writes an C(.rpmnew) file or moves your file to C(.rpmsave). To avoid that, give the vendor's package here.
+          - In a rollback with O(fleet_rollback_version), the package of that version. It downgrades the nodes that have no rollback of this collection.
         type: raw
         default: {}
       fleet_rollback_package_checksum:
@@ -153,6 +154,7 @@ argument_specs:
         description:
           - The version to which a rollback returns, such as V(1.6.7). Without it, a rollback undoes only the latest upgrade.
           - A node that runs this version is left alone. One that is several upgrades ahead of it is refused, with the version to return to first.
+          - A node that this collection did not upgrade also needs O(fleet_rollback_package).
           - A rollback is refused if this variable is set, but empty or null, or if O(fleet_rollback_run) is set too.
         type: raw
         version_added: 0.8.0

@@ -6,7 +6,7 @@
 
 The file has blocks of 4096 bytes. One whose first byte is 1 begins with a header: its length, a checksum and an Erlang
 term (couch_file.erl). The term is the record db_header (couch_bt_engine_header.erl), or an index's signature and its
-record mrheader (couch_mrview.hrl). The checksum is not verified.
+record mrheader (couch_mrview.hrl). Only has_md5() looks at the checksum.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -14,6 +14,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import hashlib
 import io
 import os
 import struct
@@ -22,7 +23,8 @@ from ... import _annotations as t  # noqa: F401
 
 BLOCK_BYTES = 4096
 HEADER_MARK = b"\1"
-TERM_START = 1 + 4 + 16 + 1
+CHECKSUM_BYTES = 16
+TERM_START = 1 + 4 + CHECKSUM_BYTES + 1
 """After the mark, the length, the checksum and the version of the term format."""
 UPDATE_SEQ = 2
 ID_TREE = 4
@@ -55,19 +57,42 @@ def indexed_sequence(path):
     return _last_header(path, _indexed_sequence) or 0
 
 
+def has_md5(path):
+    # type: (str) -> bool
+    """Return whether the last header, if there is one, has an MD5 checksum. Before 3.4, CouchDB skips any other."""
+    with io.open(path, "rb") as stream:
+        for length in _header_lengths(stream):
+            # A header that is longer than its block continues after the first byte of the next one.
+            content = stream.read(min(length, BLOCK_BYTES - stream.tell() % BLOCK_BYTES))
+            while len(content) < length and stream.read(1):
+                content += stream.read(min(length - len(content), BLOCK_BYTES - 1))
+            if len(content) == length:
+                return hashlib.md5(content[CHECKSUM_BYTES:]).digest() == content[:CHECKSUM_BYTES]
+    return True
+
+
+def _header_lengths(stream):
+    # type: (t.Any) -> t.Iterator[int]
+    """Yield the length of each header that the file has room for, the last first, with the stream at its checksum."""
+    size = os.fstat(stream.fileno()).st_size
+    for block in range(size // BLOCK_BYTES, -1, -1):
+        stream.seek(block * BLOCK_BYTES)
+        if stream.read(1) != HEADER_MARK:
+            continue
+        try:
+            length = _number(stream, ">I")
+        except struct.error:  # it was being written
+            continue
+        if stream.tell() + length <= size:
+            yield length
+
+
 def _last_header(path, parse):
     # type: (str, t.Callable[[t.Any], t.Any]) -> t.Any
-    size = os.path.getsize(path)
     with io.open(path, "rb") as stream:
-        for block in range(size // BLOCK_BYTES, -1, -1):
-            stream.seek(block * BLOCK_BYTES)
-            if stream.read(1) != HEADER_MARK:
-                continue
+        for _length in _header_lengths(stream):
             try:
-                length = _number(stream, ">I")
-                if stream.tell() + length > size:
-                    continue
-                stream.seek(block * BLOCK_BYTES + TERM_START)
+                stream.seek(CHECKSUM_BYTES + 1, os.SEEK_CUR)
                 return parse(io.BytesIO(stream.read(BLOCK_BYTES - TERM_START)))
             except (ValueError, TypeError, LookupError, struct.error):  # it was being written
                 continue

@@ -51,11 +51,25 @@ def copy_data(data, writer, _state_dir, sleep=time.sleep):
     with contextlib.closing(HeldFiles(on_file=writer.meter.add)) as held:
         for top in tops:
             _hold_indexes(held, top)
-        _hold_databases(held, os_path(data["database"]))
+        hold_databases(held, os_path(data["database"]))
         reserves = {top: min(DISK_RESERVE, free_space(top)["free"] // 2) for top in tops}
         with giving_way(reserves, held.close):
             for top in tops:
                 _write(held, top, writer)
+
+
+def databases(top):
+    # type: (str) -> list[str]
+    """Return the files of the shards and of the node's own databases, without those that were deleted."""
+    paths = []
+    for directory, names in _walk(top, lambda: None):
+        paths += [os.path.join(directory, name) for name in names if is_database(name)]
+    return sorted(paths)
+
+
+def is_database(path):
+    # type: (str) -> bool
+    return path.endswith(".couch") and not path.endswith(".deleted.couch")
 
 
 def _walk(directory, on_file, parents=()):
@@ -120,7 +134,7 @@ def _hold_search_index(held, directory):
             held.release(os.path.join(directory, name))
 
 
-def _hold_databases(held, top):
+def hold_databases(held, top):
     # type: (HeldFiles, str) -> None
     """Hold the shards, and the node's own databases, such as _dbs, which are directly in top."""
     _hold_directory(held, top, list_dir(top))

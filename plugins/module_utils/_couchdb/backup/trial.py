@@ -31,7 +31,7 @@ from ..._host.progress import Deadline
 from ..._host.store import make_dir
 from ..._text import all_of, byte_size
 from . import losses, trial_server
-from .live_copy import DISK_RESERVE
+from .live_copy import DISK_RESERVE, is_database
 from .locations import Installation
 
 DIRECTORY = location.TRIAL_CLONE
@@ -91,15 +91,59 @@ def _failed(problem, remedy):
     return {"method": "read", "detail": "its trial failed", "damage": [damage.loss(problem, remedy)]}
 
 
-class _Trial(object):
-    def __init__(self, backup, written, directory, meter):
-        # type: (str, Manifest, str, t.Any) -> None
-        self._backup = backup
-        self._database_dir = written["data"]["database"]
-        self._node = written["server"].get("node")  # type: t.Any
+class TrialRun(object):
+    """Runs trial servers in a directory, and watches the node's resources. meter: shows the progress."""
+
+    def __init__(self, directory, meter):
+        # type: (str, t.Any) -> None
         self._home = os.path.join(directory, "server")
         self._log = os.path.join(directory, "log")
         self._meter = meter
+
+    def _server(self):
+        # type: () -> t.Any
+        """Return the context manager that runs the server."""
+        raise NotImplementedError
+
+    def _require_resources(self, disk_bytes, memory_bytes):
+        # type: (int, int) -> None
+        free = free_space(self._home)["free"]
+        if free < disk_bytes:
+            problem = "a trial needs {0} in {1}, which has {2} free"
+            raise NoTrial(problem.format(byte_size(disk_bytes), path_text(self._home), byte_size(free)))
+        memory = node_memory()
+        if memory.available < memory.reserve + memory_bytes:
+            raise NoTrial("the node has only {0} of memory available".format(byte_size(memory.available)))
+
+    def _serve(self):
+        # type: () -> dict[str, list[str]]
+        """Run the server until it exits or stalls, and return the subjects of its reports by outcome."""
+        deadline = Deadline(STALL_SECONDS, job.monotonic)
+        with self._server() as process:
+            while job.finish(process, 1) is None and deadline.left():
+                self._meter.add()  # raises if the run has gone
+                self._require_resources(DISK_RESERVE // 2, 0)
+                deadline.observe(procfs.read_text(self._log).count(trial_server.MARK))
+            if process.poll() == -signal.SIGKILL:
+                raise NoTrial("the trial server was killed, possibly by the kernel's OOM killer")
+        reports = collections.defaultdict(list)  # type: dict[str, list[str]]
+        for outcome, subject in REPORT.findall(procfs.read_text(self._log)):
+            reports[outcome].append(subject)
+        return reports
+
+    def _last_output(self):
+        # type: () -> str
+        lines = job.Log(self._log).tail(0, count=1) or ["no output"]
+        return procfs.mask_logins(lines[0])[:QUOTED_CHARACTERS]
+
+
+class _Trial(TrialRun):
+    def __init__(self, backup, written, directory, meter):
+        # type: (str, Manifest, str, t.Any) -> None
+        super(_Trial, self).__init__(directory, meter)
+        self._backup = backup
+        self._database_dir = written["data"]["database"]
+        self._node = written["server"].get("node")  # type: t.Any
         if not self._node:
             raise NoTrial("the node's Erlang name is unknown")
         try:
@@ -126,13 +170,17 @@ class _Trial(object):
             raise NoTrial("a trial server does not start here even without data: " + self._last_output())
         raise _DoesNotStart("CouchDB does not start on a clone of the backup: " + last_output)
 
+    def _server(self):
+        # type: () -> t.Any
+        return trial_server.running(self._installation, self._node, self._home, self._log)
+
     def _clone(self):
         # type: () -> None
         size = 0
         needed = {self._database_dir}
         for entry in manifest.entries(self._backup):
             path = entry["path"][len(manifest.FILES) :]
-            if path.startswith(self._database_dir + os.sep) and _is_database(path):
+            if path.startswith(self._database_dir + os.sep) and is_database(path):
                 size += entry.get("size", 0)
                 while os.path.dirname(path) not in needed:
                     path = os.path.dirname(path)
@@ -140,7 +188,7 @@ class _Trial(object):
 
         def is_omitted(path):
             # type: (str) -> bool
-            return path not in needed and not _is_database(path)
+            return path not in needed and not is_database(path)
 
         self._require_resources(int(size * (1 + HEADROOM)) + DISK_RESERVE, MEMORY_BYTES)
         make_dir(self._home)
@@ -152,39 +200,3 @@ class _Trial(object):
             if is_full(error):
                 raise NoTrial("the disk space for a clone ran out")
             raise
-
-    def _require_resources(self, disk_bytes, memory_bytes):
-        # type: (int, int) -> None
-        free = free_space(self._home)["free"]
-        if free < disk_bytes:
-            problem = "a trial needs {0} in {1}, which has {2} free"
-            raise NoTrial(problem.format(byte_size(disk_bytes), path_text(self._home), byte_size(free)))
-        memory = node_memory()
-        if memory.available < memory.reserve + memory_bytes:
-            raise NoTrial("the node has only {0} of memory available".format(byte_size(memory.available)))
-
-    def _serve(self):
-        # type: () -> dict[str, list[str]]
-        """Run the server until it exits or stalls, and return the subjects of its reports by outcome."""
-        deadline = Deadline(STALL_SECONDS, job.monotonic)
-        with trial_server.running(self._installation, self._node, self._home, self._log) as process:
-            while job.finish(process, 1) is None and deadline.left():
-                self._meter.add()  # raises if the run has gone
-                self._require_resources(DISK_RESERVE // 2, 0)
-                deadline.observe(procfs.read_text(self._log).count(trial_server.MARK))
-            if process.poll() == -signal.SIGKILL:
-                raise NoTrial("the trial server was killed, possibly by the kernel's OOM killer")
-        reports = collections.defaultdict(list)  # type: dict[str, list[str]]
-        for outcome, subject in REPORT.findall(procfs.read_text(self._log)):
-            reports[outcome].append(subject)
-        return reports
-
-    def _last_output(self):
-        # type: () -> str
-        lines = job.Log(self._log).tail(0, count=1) or ["no output"]
-        return procfs.mask_logins(lines[0])[:QUOTED_CHARACTERS]
-
-
-def _is_database(path):
-    # type: (str) -> bool
-    return path.endswith(".couch") and not path.endswith(".deleted.couch")

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Starts the running version of CouchDB on a clone, where it opens a node's shards and then exits.
+"""Starts CouchDB on a clone, where it reads the databases and then exits.
 
 The server has a network of its own with only a loopback interface, and no Erlang name, so it uses no epmd. Of the
 operator's settings it gets only those about storage: others name live files and programs. It ends with this process.
@@ -12,6 +12,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import contextlib
 import ctypes
 import fcntl
@@ -23,6 +24,7 @@ import uuid
 
 from ... import _annotations as t  # noqa: F401
 from ..._host import job, procfs
+from ..._host.command import PATH
 from ..._runtime.current import runtime
 from ..._runtime.host import Launcher, Limits
 from ..._runtime.launcher import ImageLauncher
@@ -83,6 +85,9 @@ halt().
 """ % MARK
 """Prints MARK, an outcome and its subject on each line. The third field of a shard's record is its node."""
 
+Start = collections.namedtuple("Start", ["program", "argv", "environ", "root", "script"])
+"""How to start one version, and the Erlang script that it runs."""
+
 CLONE_NEWNET = 0x40000000
 PR_SET_PDEATHSIG = 1
 SIOCSIFFLAGS = 0x8914
@@ -130,25 +135,40 @@ def _launcher(program, pid):
     return IsolatedLauncher(program, procfs.user_name(uid), procfs.service_unit(pid))
 
 
-@contextlib.contextmanager
 def running(installation, node, directory, log):
-    # type: (t.Any, str, str, str) -> t.Iterator[t.Any]
-    """Yield the process of a server in a directory. node: the Erlang name whose shards it opens."""
+    # type: (t.Any, str, str, str) -> t.Any
+    """Return a context manager for a process of the running version. node: the Erlang name whose shards it opens."""
     environ = {name: value for name, value in installation.environ.items() if name in erlang.INHERITED}
     # Unlike bin/couchdb, this adds no vm.args, and so nothing that could lead to the live files.
     program = os.path.join(environ.get("BINDIR", installation.root), "erlexec")
-    launcher = _launcher(program, installation.pid)
+    argv = ["env", program]
+    for flag in ("boot", "config"):
+        argv += ["-" + flag, procfs.flag_value(installation.arguments, flag)]
+    environ["DBFLEET_NODE"] = node
+    return _started(installation, Start(program, argv, environ, installation.root, OPEN_SHARDS), directory, log)
+
+
+def unpacked(installation, root, script, directory, log):
+    # type: (t.Any, str, str, str, str) -> t.Any
+    """Like running(), for the version that is unpacked in root, and with another Erlang script."""
+    program = os.path.join(root, "bin", "couchdb")  # only it knows the variables of its build
+    environ = {"PATH": PATH, "COUCHDB_ARGS_FILE": os.devnull}
+    return _started(installation, Start(program, [program], environ, root, script), directory, log)
+
+
+@contextlib.contextmanager
+def _started(installation, start, directory, log):
+    # type: (t.Any, Start, str, str) -> t.Iterator[t.Any]
+    launcher = _launcher(start.program, installation.pid)
     with launcher.handed_over(directory) as home, open(log, "wb") as output:
         settings = os.path.join(directory, "trial.ini")
         live_file.create(settings, _settings(installation, home))
         for path in (settings, directory):
             os.chown(path, launcher.account.uid, launcher.account.gid)
-        argv = ["env", program] + VM_FLAGS
-        for flag in ("boot", "config"):
-            argv += ["-" + flag, procfs.flag_value(installation.arguments, flag)]
-        argv += ["-couch_ini", os.path.join(installation.root, "etc/default.ini"), os.path.join(home, "trial.ini")]
-        argv += ["-eval", " ".join(OPEN_SHARDS.split())]
-        environ.update(HOME=home, DBFLEET_NODE=node, ERL_CRASH_DUMP_SECONDS="0")
+        argv = start.argv + VM_FLAGS
+        argv += ["-couch_ini", os.path.join(start.root, "etc/default.ini"), os.path.join(home, "trial.ini")]
+        argv += ["-eval", " ".join(start.script.split())]
+        environ = dict(start.environ, HOME=home, ERL_CRASH_DUMP_SECONDS="0")
         process = launcher.start(directory, argv, environ, output, Limits(seconds=0, memory=MEMORY_LIMIT))
     try:
         yield process

@@ -383,7 +383,8 @@ class CouchdbObserver(CloudantObserver):
         target = self.params["target"]
         relative_path = os.path.join(self.etc.lstrip("/"), "default.ini")
         if is_rollback:
-            return live_file.read(os.path.join(self.params["backup_dir"], "files", relative_path))
+            saved = live_file.read(os.path.join(self.params["backup_dir"], "files", relative_path))
+            return saved or native(target["defaults"] or "")  # a downgrade has no backup before its staging
         if target["defaults"]:
             return native(target["defaults"])
         if target["package"]:

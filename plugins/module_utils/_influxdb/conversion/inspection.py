@@ -301,7 +301,7 @@ def rollback_losses(params):
     if params["restore"] and saved:
         return _losses_of_restore(saved, dirs, params["token"] or "")
     Catalog(dirs)  # raises if it is damaged
-    downgrade = Downgrade(dirs, backup_dir, params["token"] or "")
+    downgrade = Downgrade(dirs, backup_dir, params["token"] or "", params.get("downgrade_to") or "")
     if not downgrade.is_migrated():
         return {"lost": [], "regain_access": []}
     return {"lost": downgrade.losses(), "regain_access": []}

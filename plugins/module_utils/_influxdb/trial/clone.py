@@ -20,7 +20,7 @@ from ..snapshot.mirror import Mirror
 from ..snapshot.options import FILES
 from ..swap.swap_hooks import reindex_for
 from ..v2 import store
-from ..v2.downgrade import earlier_store, revert
+from ..v2.downgrade import derived_store, earlier_store, revert
 from ..v2.running_tasks import RUNS
 
 
@@ -66,6 +66,8 @@ def clone_bolt(source, target, params):
         content.root.get(bucket, {}).clear()
     if params["earlier_bolt"]:
         revert(content, earlier_store(os_path(params["earlier_bolt"])), params["token"])
+    elif params.get("downgrade_to"):
+        revert(content, derived_store(os_path(params["bolt_path"]), params["downgrade_to"]), params["token"])
     content.write(target, (owner["uid"], owner["gid"], owner["mode"]))
 
 

@@ -62,6 +62,7 @@ ARGUMENTS = {
     "storage": {"type": "dict"},
     "backup": {"type": "path"},
     "earlier_bolt": {"type": "path"},
+    "downgrade_to": {"type": "str"},
     "conversion": {"type": "dict", "options": SETUP},
 }  # type: dict[str, dict[str, t.Any]]
 ARGUMENTS.update(rehearsal.SERVER_ARGUMENTS)

@@ -36,7 +36,7 @@ class ServerFactory(object):
     def __init__(self, params, storage, memory_limit):
         # type: (dict[str, t.Any], str, int) -> None
         self._params = params
-        self._running_params = dict(params, conversion=None, earlier_bolt=None)
+        self._running_params = dict(params, conversion=None, earlier_bolt=None, downgrade_to=None)
         self._running_params["config"] = params["running_config"] or params["config"]
         self._storage = storage
         self._home = os.path.join(storage, "server")

@@ -10,6 +10,8 @@ shards, and bring back revoked tokens. So the current bolt file gets the earlier
 Two things can be lost, and both are named: a new token of which only the hash is known, and the changes to a migrated
 SQLite file, which returns as a whole. If any other object that store.py knows would change, the bolt file stays as it
 is and the rollback fails. The replaced files are kept. A migration is recognized only by the number of migrations.
+
+After an upgrade from outside there is no copy, and derived_store() takes its place.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -23,10 +25,12 @@ from ansible.module_utils.common.text.converters import to_bytes
 
 from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list
-from ..._host import files
+from ..._host import downgrade_record, files
 from ..._host.paths import matches, path_text, status
 from ..._host.store import make_dir, read_json, write_json
+from ..._release import number
 from ..._swap.data import DataChange
+from ..._version_rules.influxdb import CAN_HASH_TOKENS
 from ..formats import bolt, shard
 from ..storage import field_index
 from . import queues, store
@@ -39,6 +43,11 @@ HASH_INDEX = b"authorizationhashedindexv1"
 FIELD_LOG_MIGRATIONS = 8
 """2.5 added both its eighth SQLite migration and the change log of the field index."""
 
+MIGRATIONS_BEFORE_HASHES = 20
+"""The bolt migrations of 2.7. The next one adds HASH_INDEX. The SQLite file has had none since."""
+SERVER_BACKUPS = ".pre-*-upgrade.backup"
+"""Beside its bolt file, influxd keeps a copy from before each migration (cmd/influxd/launcher/launcher.go)."""
+
 Migrated = collections.namedtuple("Migrated", ["bolt", "sqlite"])
 """For each file, whether it has had more migrations than its saved copy. The earlier version refuses such a file."""
 
@@ -47,6 +56,42 @@ def earlier_store(path):
     # type: (str) -> store.Store
     """Read the part of a bolt file from which revert() decides."""
     return store.Store(path, only=(store.TOKENS, store.MIGRATIONS))
+
+
+def derived_store(path, version):
+    # type: (str, str) -> store.Store
+    """Return what earlier_store() would read from a server's bolt file if an earlier version, from 2.7 on, had written it.
+
+    It has the tokens whose plain text is in that file, or in one of influxd's own backups.
+    """
+    derived = earlier_store(path)
+    if CAN_HASH_TOKENS.applies_to([int(part) for part in number(version).split(".")[:2]]):
+        return derived
+    migrations = derived.root[store.MIGRATIONS]
+    for key in sorted(migrations)[MIGRATIONS_BEFORE_HASHES:]:
+        del migrations[key]
+    derived.root.omitted = tuple(bucket for bucket in derived.root.omitted if bucket != HASH_INDEX)
+
+    tokens_by_hash = {store.hashed(plain): plain for plain in _backed_up_tokens(path)}
+    for key, record in derived.each(store.TOKENS):
+        plain = record.get("token") or tokens_by_hash.get(record.get("hashedToken", ""))
+        if plain:
+            derived.put(store.TOKENS, key, dict(record, token=plain))
+        else:
+            del derived.root[store.TOKENS][to_bytes(key)]
+    return derived
+
+
+def _backed_up_tokens(path):
+    # type: (str) -> list[str]
+    """Return the plain tokens in influxd's backups of a bolt file. Only those whose hash is still stored are used."""
+    tokens = []  # type: list[str]
+    for backup in matches(os.path.dirname(path), os.path.basename(path) + SERVER_BACKUPS):
+        try:
+            tokens += [record.get("token", "") for _key, record in earlier_store(backup).each(store.TOKENS)]
+        except FleetError:  # its tokens are then named as lost
+            continue
+    return [token for token in tokens if token]
 
 
 def revert(current, saved, token):
@@ -100,14 +145,16 @@ class Downgrade(DataChange):
 
     dirs: the server's bolt, sqlite, data and wal.
     BACKUP_DIR/metadata holds the saved files, and those that undo() replaces.
+    version: the target of a downgrade that has no backup directory yet.
     """
 
     step = "metadata"
     is_reversible = True
     edits_in_place = True
 
-    def __init__(self, dirs, backup_dir, token):
-        # type: (dict[str, str], str, str) -> None
+    def __init__(self, dirs, backup_dir, token, version=""):
+        # type: (dict[str, str], str, str, str) -> None
+        self._downgrades_to = version or downgrade_record.version_of(backup_dir)
         self._dirs = dirs
         self._token = token
         self._backup_dir = backup_dir
@@ -165,8 +212,17 @@ class Downgrade(DataChange):
 
     # Rollback
 
+    def _earlier_store(self):
+        # type: () -> store.Store
+        if self._downgrades_to:
+            return derived_store(self._dirs["bolt"], self._downgrades_to)
+        return earlier_store(self._saved["bolt"])
+
     def _migrated(self):
         # type: () -> Migrated
+        if self._downgrades_to:
+            has_new_bolt = self._earlier_store().migrations() < _bolt_migrations(self._dirs["bolt"])
+            return Migrated(bolt=has_new_bolt, sqlite=False)
         has_new_sqlite = _sqlite_migrations(self._saved["sqlite"]) < _sqlite_migrations(self._dirs["sqlite"])
         has_new_bolt = _bolt_migrations(self._saved["bolt"]) < _bolt_migrations(self._dirs["bolt"])
         return Migrated(bolt=has_new_bolt, sqlite=has_new_sqlite)
@@ -189,7 +245,9 @@ class Downgrade(DataChange):
     def losses(self):
         # type: () -> list[str]
         """Return the names of the objects that undo() would remove or revert."""
-        lost = revert(earlier_store(self._dirs["bolt"]), earlier_store(self._saved["bolt"]), self._token)
+        lost = revert(earlier_store(self._dirs["bolt"]), self._earlier_store(), self._token)
+        if self._downgrades_to:
+            return lost
         saved_tables = store.tables(self._saved["sqlite"])
         current_tables = store.tables(self._dirs["sqlite"])
         if len(saved_tables.get("migrations", ())) < len(current_tables.get("migrations", ())):
@@ -206,6 +264,7 @@ class Downgrade(DataChange):
         if not self.needs_undo():
             return False
 
+        make_dir(self._directory)
         lost = self.losses()
         if lost:
             # The snapshot still has these objects, and the verification must not take them for lost by accident.
@@ -251,7 +310,7 @@ class Downgrade(DataChange):
         """Give the bolt file the earlier schema. Fail instead if that changes more than the lost tokens."""
         current = store.Store(self._dirs["bolt"], whole=True)
         before = dict(current.items())
-        lost_tokens = revert(current, earlier_store(self._saved["bolt"]), self._token)
+        lost_tokens = revert(current, self._earlier_store(), self._token)
         after = dict(current.items())
         changed = sorted(name for name in set(before).difference(lost_tokens) if after.get(name) != before[name])
         if changed:

@@ -142,7 +142,9 @@ def start_run(fleet: Fleet) -> None:
     run.watched = []
     results = [_read_package(fleet, request) for request in run.start["packages"]]
     run.packages_read = {"results": results}
-    run.input_error = run.start["error"] or _package_errors(results)
+    run.input_error = run.start["error"]
+    if not run.input_error and run.info["direction"] != "rollback":  # there, only some nodes may need the package
+        run.input_error = _package_errors(results)
 
 
 def _selection(fleet: Fleet) -> HostSelection:

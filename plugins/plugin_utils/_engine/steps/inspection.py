@@ -24,11 +24,11 @@ from ..._ansible import console
 from ..._ansible.raw import NoResultError
 from ..._inputs.products import hosts_of
 from ..._inputs.values import as_list
-from ..._node import live_process, lock_commands
+from ..._node import downgrade, live_process, lock_commands
 from ..._node.checks import blocker_messages, of_signatures, without_restart_advice
 from ..._node.fleet import Fleet
 from ..._node.installation import of_conffiles, of_repositories
-from ..._node.sources import PLATFORM_PROBE, packages_of
+from ..._node.sources import PLATFORM_PROBE, downgrade_package_of, packages_of
 from ..._node.state import with_state
 from ..._records import Facts, Result
 from ..._records.node import LockResult
@@ -70,7 +70,11 @@ def connect(fleet: Fleet) -> None:
     probe = probe_result["stdout"]
     fleet.machine = machine(probe_result)
     fleet.journal_size = lock_commands.journal_size(probe)
-    fleet.packages = packages_of(fleet.run.packages_read["results"], fleet.request, probe)
+    packages_read = fleet.run.packages_read["results"]
+    if fleet.direction == "rollback":
+        fleet.downgrade_package = downgrade_package_of(packages_read, fleet.request, probe)
+    else:
+        fleet.packages = packages_of(packages_read, fleet.request, probe)
     fleet.peers = run_start["peers"].get(fleet.host.name, [])
     hooks = dict(run_start["hooks"].get(fleet.host.name, {}))
     fleet.preflight_tasks = hooks.pop("preflight", "")
@@ -310,6 +314,11 @@ def finish_preflight(fleet: Fleet) -> None:
     fleet.findings += selection.notes_as_findings(fleet)
     host_checks.check(fleet)
     handback.check(fleet)
+    try:
+        if fleet.direction == "rollback" and fleet.node:
+            downgrade.check(fleet, handback.node_record(fleet))
+    except (FleetError, AnsibleConnectionFailure) as error:
+        fleet.findings += [inspection_finding({"msg": str(error)}, "Check the packages of the downgrade")]
     try:
         earlier_runs.check(fleet)
     except (FleetError, AnsibleConnectionFailure) as error:

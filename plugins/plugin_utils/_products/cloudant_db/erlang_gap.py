@@ -38,13 +38,30 @@ def gap_findings(node: DbNode, package: PackageInfo, target: str) -> list[Findin
         new = OTP_26
     if not running or not new:
         return [not_checked("whether old and new members can connect", "the version of their Erlang is unknown")]
-    if all(running >= oldest for since, oldest in OLDEST_PEER.items() if new >= since):
+    if _can_connect(running, new):
         return []
     message = f"The Erlang of CouchDB {target} cannot connect to the older one (erts-{running}) of the other members"
     remedy = "use couchdb_to_new_cluster"
     if running >= OTP_19:
         remedy = f"first upgrade to a build of 3.2 or 3.3 with Erlang/OTP 24 (erts-{OTP_24}), or {remedy}"
     return [finding("membership-differs", "error", message, remedy)]
+
+
+def downgrade_findings(node: DbNode, package: PackageInfo, version: str) -> list[Finding]:
+    """Return an error if the Erlang that a cluster member runs rejects that of an older package."""
+    running = _erts(process["exe"] for process in node["processes"] if process["service"])
+    old = _erts(package.get("files") or ())
+    if not running or not old:
+        return [not_checked("whether old and new members can connect", "the version of their Erlang is unknown")]
+    if _can_connect(old, running):
+        return []
+    message = f"The Erlang of CouchDB {version} (erts-{old}) cannot connect to that of the other members"
+    remedy = f"first downgrade to a build with Erlang/OTP 24 (erts-{OTP_24})"
+    return [finding("membership-differs", "error", message, remedy)]
+
+
+def _can_connect(older: int, newer: int) -> bool:
+    return all(older >= oldest for since, oldest in OLDEST_PEER.items() if newer >= since)
 
 
 def _erts(paths: Iterable[str]) -> int:

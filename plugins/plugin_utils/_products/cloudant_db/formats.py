@@ -14,6 +14,7 @@ so a setting that was on only for a while is not seen. No database file is read.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
 from ....module_utils._couchdb.config.marked import FORMATS
@@ -30,6 +31,8 @@ from .health import of_cluster
 
 RESTORE = "return to a full backup, with dbfleet.upgrade.restore if this collection took it"
 REPLICATE_BACK = "replicate the data into a new cluster of the old version"
+AS_THE_MANUAL_SHOWS = 'as "Downgrading CouchDB" in docs/rollback.md shows'
+SHARD_NAME = re.compile(r"^shards/[^/]+/(?P<database>.+)\.\d+$")
 
 
 def converts_data(former: str, target: str) -> bool:
@@ -74,10 +77,36 @@ def with_lost_passwords(state: NodeState, etc: str) -> NodeState:
     return {**state, "message": f"{state['message']}. {advice}"}
 
 
+def _missing_settings(files: Sequence[Facts], former: str, running: str) -> list[str]:
+    """Return the settings without which the running version writes formats that the former one cannot read."""
+    if not is_unreadable(former, running):
+        return []
+    return [f"{key} = false" for section, key in FORMATS if setting(files, section, key) != "false"]
+
+
+def downgrade_setting_findings(files: Sequence[Facts], former: str, running: str) -> list[Finding]:
+    """Return an error if the running version could write such formats between the checks and its stop."""
+    missing = _missing_settings(files, former, running)
+    if not missing:
+        return []
+    message = f"Without {' and '.join(missing)}, CouchDB {running} can go on writing what {former} cannot read"
+    return [finding("downgrade-settings", "error", message, f"set that on every member, {AS_THE_MANUAL_SHOWS}")]
+
+
+def unreadable_finding(files: Sequence[str], former: str) -> Finding:
+    """Return the error for the shards and node-local databases that the former version would lose."""
+    databases = sorted({SHARD_NAME.sub(r"\g<database>", name) for name in files})
+    message = (
+        f"CouchDB {former} cannot read these databases, and could show them as empty or outdated: {some(databases)}"
+    )
+    remedy = f"set write_xxhash_checksums = false and compact them, {AS_THE_MANUAL_SHOWS}"
+    return finding("downgrade-unreadable", "error", message, remedy, subjects=databases)
+
+
 def written_format_findings(files: Sequence[Facts], former: str, running: str) -> list[Finding]:
     """Return an error if the ini files let the running version write formats that the former one cannot read."""
-    missing = [f"{key} = false" for section, key in FORMATS if setting(files, section, key) != "false"]
-    if not missing or not is_unreadable(former, running):
+    missing = _missing_settings(files, former, running)
+    if not missing:
         return []
     message = f"Without {' and '.join(missing)}, CouchDB {running} may have written what {former} cannot read"
     return [finding("data-format", "error", message, REPLICATE_BACK)]

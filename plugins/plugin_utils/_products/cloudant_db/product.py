@@ -30,7 +30,7 @@ from ..._versions import release
 from ..cloudant.local import installer_footprint
 from . import configuration, full_backup
 from .scope import CloudantDb
-from .steps import detection, maintenance, plain_restart, rejoin, remote, rollback, upgrade
+from .steps import detection, downgrade, maintenance, plain_restart, rejoin, remote, rollback, upgrade
 from .steps.preflight import preflight
 
 REMOVES_FORMATS = "Ends the settings of 00-dbfleet-rollback.ini, if it exists and no rollback needs it"
@@ -60,6 +60,8 @@ def rollback_footprint(facts: Facts) -> Iterator[str]:
         return
     yield from swap_footprint(facts)
     yield from _change_footprint(facts)
+    if facts.get("fleet_is_downgrade"):
+        yield Routine("Runs the old version from /usr/lib/dbfleet on a copy of the databases, without a network")
     change = recorded_change(facts)
     if READS_BOTH.applies_to(release(change["target"])):
         yield REMOVES_FORMATS
@@ -162,6 +164,7 @@ PRODUCT = Product(
         plain_restart.stop_for_hook,
         plain_restart.restart_server,
         plain_restart.fail_restart,
+        downgrade.stage_downgrade,
         rollback.prepare_rollback,
         rollback.undo,
         rollback.record_failure,

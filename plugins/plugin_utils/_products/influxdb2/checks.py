@@ -251,3 +251,16 @@ def loss_findings(losses: ChangeInfo, source: str) -> list[Finding]:
         remedy = "set it to an operator token from before the upgrade; if that is revoked now, add api-credentials to fleet_accept"
         findings.append(finding("snapshot-unusable", "error", "The snapshot does not have influxdb_token", remedy))
     return findings
+
+
+def lost_token_findings(losses: ChangeInfo, version: str) -> list[Finding]:
+    """Return a blocker for the tokens that a downgrade deletes. losses is from influxdb2_change_info."""
+    lost = losses["lost"]
+    if not lost:
+        return []
+    message = f"Only the hashes of these tokens are known, so {version} loses them: {name_list(lost, NAMES_SHOWN)}"
+    remedy = (
+        "set use-hashed-tokens = false, restart the server, and give their clients new tokens. Then delete these, or add"
+        " tokens-lost to fleet_accept"
+    )
+    return [finding("tokens-lost", "blocker", message, remedy, subjects=lost)]

@@ -9,13 +9,15 @@ from __future__ import annotations
 from typing import cast
 
 from ..._node.changes import swap_id, unfinished
-from ..._records import Facts
+from ..._records import Facts, Result
 from ..._records.influxdb import Influx2Inspection
 from ..._records.node import Change
 from ..influxdb.node import add_server_info
 from ..influxdb.records import InfluxNode
 
 SWAP_ID = swap_id("influxdb2", "influxdb_to_2")
+TOKEN_HASHING = {"kind": "settings", "name": "use-hashed-tokens"}
+"""Announced for every upgrade, because versions before 2.8 ignore this setting."""
 
 
 class Node2(InfluxNode, total=False):
@@ -71,6 +73,12 @@ def node_record(node_info: Facts, backup_kind: str) -> Node2:
         "pending": server.get("pending", []),
         "pending_subjects": server.get("pending_subjects", []),
     }
+
+
+def servers_within_v2(node: InfluxNode) -> Result:
+    """Return both sides of a change that keeps the configuration and the directories."""
+    server = {"package": node["package"]["name"], "config_path": node["config_path"], "settings": node["settings"]}
+    return {"old": server, "new": server, "announced": [TOKEN_HASHING]}
 
 
 def _saved_server(changes: list[Facts], change_id: str, side: str) -> Facts | None:

@@ -12,7 +12,7 @@ from ..influxdb import full_backup
 from ..influxdb.kept_data import check_kept_data
 from ..influxdb.product import ready_probe
 from ..influxdb.start import start_needs
-from ..influxdb.steps import plain_restart, rollback, trial, upgrade
+from ..influxdb.steps import plain_restart, rollback, trial
 from . import footprint
 from .checks import failing_tasks_message
 from .scope import PACKAGE, InfluxDB2
@@ -51,7 +51,7 @@ PRODUCT = Product(
         change.swap,
         change.require_new_version,
         change.verify_service,
-        upgrade.verify_data,
+        change.verify_data,
         change.make_up_tasks,
         stage.stage_old_version,
         rollback.save_known_problems,

@@ -79,6 +79,8 @@ class InfluxDB2(InfluxDB):
     def trial_options(self) -> Facts:
         if self.fleet.direction == "rollback":
             excluded = self.data_check["baseline"]["damaged"] + self.lost
+            if self.fleet.is_downgrade:
+                return {"downgrade_to": self.fleet.plan_node["from"], "exclude": excluded}
             return {"earlier_bolt": f"{self.fleet.backup_dir}/metadata/influxd.bolt", "exclude": excluded}
         if self.is_v2:
             return {}

@@ -22,7 +22,7 @@ from .....module_utils._clients.usage import new_use
 from .....module_utils._errors import FleetError
 from .....module_utils._evidence import not_checked
 from .....module_utils._verdict import ACCEPT_PARTIAL
-from ...._node import before_drain, packages
+from ...._node import before_drain, downgrade, packages
 from ...._node.changes import read_note
 from ...._node.checks import blocker_messages, finding, rollback_package_findings
 from ...._records import Facts, Finding, Result
@@ -222,6 +222,13 @@ def undo(db: CloudantDb) -> None:
         _prepare_undo(db)
     prepare_config(db)  # again, for the administrators' passwords that were set while the node was drained
     _swap(db, packages.swap_to_old)
+
+
+def reverse_downgrade(db: CloudantDb) -> None:
+    """Swap a single node to its newer version again. It keeps the baselines from before the downgrade."""
+    db.next_version = db.fleet.plan_node["to"]
+    prepare_config(db)
+    downgrade.reverse(db.fleet, **_swap_options(db))
 
 
 def _prepare_undo(db: CloudantDb) -> None:

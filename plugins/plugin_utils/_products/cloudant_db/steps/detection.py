@@ -25,6 +25,7 @@ from .. import formats
 from ..compatibility import start_findings
 from ..detection import addresses, hides_name, node_record, recovery_state, summary
 from ..scope import PROGRAM, CloudantDb
+from . import downgrade
 from .maintenance import predict_service
 
 
@@ -88,6 +89,7 @@ def detect(db: CloudantDb) -> None:
     installed = None if db.is_couchdb else node["running"]
     state = node_state(node, ["couchdb"], api_answer(node), installed, partial(_misreads, db))
     record_state(fleet, formats.with_lost_passwords(state, db.etc_dir))
+    downgrade.select(db)
 
 
 def _configured_names(db: CloudantDb, maintenance_record: Facts) -> list[str]:

@@ -13,6 +13,7 @@ from .. import preflight as checks
 from ..health import excused, is_down
 from ..scope import CloudantDb
 from ..weatherreport import weatherreport_findings, weatherreport_gaps
+from . import downgrade
 from .couchdb import check_stopped_rollback
 from .flavours import FLAVOURS
 from .plain_restart import check_restart
@@ -72,7 +73,9 @@ def preflight(db: CloudantDb) -> None:
         return
     if node["server"]:
         flavour.check_maintenance(db)
-    if fleet.direction == "rollback":
+    if fleet.is_downgrade:
+        downgrade.check(db)
+    elif fleet.direction == "rollback":
         flavour.check_rollback(db)
     else:
         _run_weatherreport(db)

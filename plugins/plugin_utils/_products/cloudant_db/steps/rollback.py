@@ -16,11 +16,12 @@ from __future__ import annotations
 
 from .....module_utils._errors import FleetError, problem_of
 from .....module_utils._verdict import ACCEPT_PARTIAL
+from ...._node import downgrade
 from ...._steps.errors import reason
 from ..health import not_serving
 from ..lockout import is_lockout
 from ..scope import CloudantDb
-from .couchdb import prepare_swap
+from .couchdb import prepare_swap, reverse_downgrade
 from .flavours import FLAVOURS
 from .maintenance import (
     DOWN,
@@ -58,12 +59,25 @@ def undo(db: CloudantDb) -> None:
 
 
 def record_failure(db: CloudantDb) -> None:
-    """Note why the rollback failed, and whether its swap went back to the new version."""
+    """Note why the rollback failed, and whether its swap went back to the new version. Reverse a failed downgrade."""
     result = db.variables["ansible_failed_result"]
     db.rollback_error = reason(result)
     db.rolled_forward = result.get("outcome") == "swapped"
     if db.rolled_forward:
         db.next_version = db.fleet.plan_node["to"]
+    elif db.restored and db.is_single and downgrade.can_reverse(db.fleet) and not is_lockout(db.rollback_error):
+        _return_to_newer_version(db)  # as after an upgrade, a member stays in maintenance mode instead
+
+
+def _return_to_newer_version(db: CloudantDb) -> None:
+    try:
+        reverse_downgrade(db)
+    except FleetError as error:
+        db.rollback_error += f" The new version failed too: {problem_of(error)}."
+        return
+    db.rolled_forward = True
+    db.restored = False
+    db.rollback_error += " The new version serves again."
 
 
 def add_failure(db: CloudantDb) -> None:

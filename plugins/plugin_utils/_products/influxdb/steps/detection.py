@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import posixpath
 
-from ...._node import live_process
+from ...._node import downgrade, live_process
 from ...._node.packages import describe_target
 from ...._node.state import api_answer, node_state, record_state
 from ...._records import Facts, Result
@@ -62,8 +62,24 @@ def detect(db: InfluxDB) -> None:
     fleet.unprotected_conffiles = node["unprotected_conffiles"]
     fleet.node = summary(node, db.candidate, fleet.cluster, fleet.rank)
     record_state(fleet, node_state(node, OSS_PATHS, api_answer(node)))
+    if fleet.role == "influxdb":
+        select_downgrade(db, "influxdb")
     if fleet.direction == "status":  # which has no preflight
         predict_restart(db)
+
+
+def select_downgrade(db: InfluxDB, path: str) -> None:
+    """Let a rollback undo an upgrade from outside, if the node needs that."""
+    if not db.fleet.downgrade_package:
+        return
+    obstacle = None
+    if not db.node["settings"]:
+        obstacle = (f"The configuration cannot be read: {db.node['config_error']}", "correct it")
+    elif db.restores:
+        obstacle = ("An upgrade from outside has no snapshot", "set influxdb_rollback_data to keep")
+    downgrade.select(db.fleet, db.node, path, obstacle)
+    if db.fleet.is_downgrade:
+        db.candidate = db.fleet.packages["old"]
 
 
 def _with_settings(db: InfluxDB, info: Facts) -> InfluxNode:

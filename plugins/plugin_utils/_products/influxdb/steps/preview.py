@@ -25,7 +25,7 @@ from .service import service_options
 def old_package(db: InfluxServer, change: Change, name: str, service: str | None) -> str:
     """Return the path of the rollback package, or "" if there is nothing to preview. Add an error if it is unusable."""
     fleet = db.fleet
-    if not db.host.check_mode:
+    if not db.host.check_mode or fleet.is_downgrade:  # the latter's package is not on the node yet
         return ""
     locate: partial[StagedPackage] = partial(
         db.host.dry_run.attempt,

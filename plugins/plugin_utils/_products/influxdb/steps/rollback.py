@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ...._node import packages
+from ...._node import downgrade, packages
 from .. import arguments
 from ..node import has_raft
 from ..scope import InfluxDB
@@ -17,6 +17,8 @@ from .upgrade import locate_metastore_backup, staged_config_file, swap_options
 
 def stage_old_version(db: InfluxDB) -> None:
     """Locate the rollback package, and stage the old version's configuration."""
+    if db.fleet.is_downgrade:
+        downgrade.begin(db.fleet, db.node, notes={})
     packages.locate_rollback_package(db.fleet, db.package, db.service)
     if change := db.fleet.recovery["last"]:
         carry_back_config(db, change, db.staged_config)

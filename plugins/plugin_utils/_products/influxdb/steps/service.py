@@ -84,7 +84,7 @@ def carry_back_config(db: InfluxDB, change: Change, dest: str | None = None) -> 
         "program": db.binary,
         "from_version": change["target"],
         "to_version": change["source"],
-        "backup_dir": db.fleet.backup_dir_of(change["id"]),
+        "backup_dir": None if db.fleet.is_downgrade else db.fleet.backup_dir_of(change["id"]),
         "environment": db.node["environment"],
         "dest": dest,
     }

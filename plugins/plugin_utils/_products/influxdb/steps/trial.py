@@ -20,6 +20,7 @@ from typing import Any
 from .....module_utils._influxdb.trial import files
 from .....module_utils._influxdb.verify import deferral
 from .....module_utils._version_rules.influxdb import V2
+from ...._node import downgrade
 from ...._node.checks import blocker_messages
 from ...._records import Facts, Finding, Result
 from ...._versions import release
@@ -120,6 +121,18 @@ def note_missing_trial(db: InfluxDB) -> None:
     is_noted = any(entry.get("kind") == TRIAL_MISSING for entry in db.fleet.findings)
     if not is_noted and _will_change(db):
         db.fleet.findings += [missing_trial(_why_no_trial(db))]
+    _require_trial_of_downgrade(db)
+
+
+def _require_trial_of_downgrade(db: InfluxDB) -> None:
+    """Add a blocker if a downgrade has no trial, unless the trial has failed or another error refuses the node."""
+    fleet = db.fleet
+    if not fleet.is_downgrade or fleet.has_finding("trial-failed") or fleet.has_finding("trial-limit"):
+        return
+    if any(entry["severity"] == "error" for entry in fleet.findings):
+        return
+    cause = "see trial-skipped" if fleet.has_finding("trial-skipped") else _why_no_trial(db)
+    fleet.findings += [downgrade.untried(fleet.packages["old"]["version"], cause)]
 
 
 def _will_change(db: InfluxDB) -> bool:
@@ -172,6 +185,8 @@ def try_restart(db: InfluxDB) -> None:
     _remove_trial(db, result)
 
     _report_outcome(db, outcome, result)
+    if outcome["status"] == "failed":
+        _require_trial_of_downgrade(db)
     # A shard whose loss is accepted must not fail the verification again.
     damaged = baseline["damaged"] + outcome["lost_shards"]
     db.data_check = {**db.data_check, "baseline": {**baseline, "damaged": damaged}}

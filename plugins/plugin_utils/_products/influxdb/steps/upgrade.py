@@ -13,9 +13,13 @@ and gets the verdict of an earlier change that preflight has compared.
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import partial
+
+from .....module_utils._errors import FleetError, split_remedy
 from .....module_utils._runtime.current import encode
-from .....module_utils._verdict import objection
-from ...._node import outage, packages, restart
+from .....module_utils._verdict import ACCEPT_PARTIAL, objection
+from ...._node import downgrade, outage, packages, restart
 from ...._node.gates import fail_on
 from ...._records import Facts
 from ...._records.change import SnapshotPlan
@@ -159,8 +163,11 @@ def verify(db: InfluxDB) -> None:
     verify_data(db)
 
 
-def verify_data(db: InfluxDB) -> None:
-    """Compare the data of a node that has changed, and set fleet_fingerprint. Fail on a difference or an unaccepted gap."""
+def verify_data(db: InfluxDB, options_of_swap: Callable[[], Facts] | None = None) -> None:
+    """Compare the data of a node that has changed, and set fleet_fingerprint. Fail on a difference or an unaccepted gap.
+
+    options_of_swap replaces swap_options() for the reversal of a downgrade.
+    """
     fleet = db.fleet
     if fleet.plan_node["state"] == "upgrade":
         comparison = restart.with_accepted_loss(fleet, data.compare(db, fleet.backup_dir))
@@ -174,4 +181,29 @@ def verify_data(db: InfluxDB) -> None:
         detail += f", {sentence}"
     fleet.phase_detail = detail
     if fleet.plan_node["state"] == "upgrade":
+        if downgrade.can_reverse(fleet):
+            _reverse_on_difference(db, options_of_swap or partial(swap_options, db))
         fail_on(objection(fleet.fingerprint))
+
+
+def _reverse_on_difference(db: InfluxDB, options_of_swap: Callable[[], Facts]) -> None:
+    """Return to the newer version and fail, if the data or the service differs. A gap is no reason for that."""
+    fleet = db.fleet
+    problems = []
+    if fleet.fingerprint.get("differences"):
+        problems.append(objection(fleet.fingerprint))
+    if any(entry["id"] != ACCEPT_PARTIAL for entry in fleet.service.get("findings", ())):
+        problems.append(fleet.service.get("objection") or "")
+    failure = " ".join(split_remedy(problem)[0] for problem in problems if problem).rstrip(".")
+    if not failure:
+        return
+    try:
+        downgrade.reverse(fleet, **options_of_swap())
+    except FleetError as error:
+        fleet.out_of_service = True
+        raise FleetError(f"{failure}. The new version failed too: {error.description}", remedy=error.remedy) from error
+    observe_service(db, "compared", fleet.backup_dir)
+    fleet.fingerprint = data.compare(db, fleet.backup_dir)
+    data.mark_verified(db, fleet.backup_dir, fleet.fingerprint)
+    problem = f"The downgrade failed its verification: {failure}. The new version serves again"
+    raise FleetError(problem, remedy="remove the cause, and repeat the rollback")

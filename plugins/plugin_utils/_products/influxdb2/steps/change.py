@@ -16,6 +16,7 @@ from __future__ import annotations
 
 import json
 import posixpath
+from functools import partial
 
 from .....module_utils._errors import FleetError, name_list
 from .....module_utils._version_rules.influxdb import V1_PREFIX
@@ -26,9 +27,9 @@ from ...._records.change import ServiceChange
 from ...._steps.modules import INFLUXDB2_CHANGE_INFO, NODE_NOTE
 from ...influxdb import arguments
 from ...influxdb.node import version_mismatch
+from ...influxdb.steps import upgrade
 from ...influxdb.steps.catch_up import catch_up
 from ...influxdb.steps.service import observe_service, observe_service_later
-from ...influxdb.steps.upgrade import detected_server
 from ...influxdb.verification import paths_of
 from ..checks import CONFIG_PATH
 from ..conversion import ENVIRONMENT_PATH
@@ -163,7 +164,7 @@ def _verify_changed_service(db: InfluxDB2) -> None:
 
 
 def _verify_unchanged_service(db: InfluxDB2) -> None:
-    fail_on(version_mismatch(detected_server(db), db.fleet.plan_node["to"]))
+    fail_on(version_mismatch(upgrade.detected_server(db), db.fleet.plan_node["to"]))
     has_unverified_conversion = db.is_v2 and db.unverified.get("source", "").startswith(V1_PREFIX)
     if has_unverified_conversion:
         _read_back_conversion(db, db.fleet.backup_dir_of(db.unverified["id"]))
@@ -180,6 +181,11 @@ def _read_back_conversion(db: InfluxDB2, backup_dir: str) -> None:
             f"The converted server differs from 1.x: {name_list(differences, DIFFERENCES_SHOWN)}",
             remedy="roll back, and report these objects as a fault of the conversion",
         )
+
+
+def verify_data(db: InfluxDB2) -> None:
+    """Compare the data, as the role influxdb does."""
+    upgrade.verify_data(db, partial(_swap_options, db))
 
 
 def make_up_tasks(db: InfluxDB2) -> None:

@@ -18,7 +18,7 @@ from ...influxdb.steps.catch_up import require_valid_bounds
 from ...influxdb.steps.restart import predict_restart
 from ...influxdb.summaries import summary
 from ..checks import api_findings, metadata_findings, storage_gaps, task_findings
-from ..node import SWAP_ID, Node2, displaced_by_1x, node_record, with_changes
+from ..node import SWAP_ID, Node2, displaced_by_1x, node_record, servers_within_v2, with_changes
 from ..scope import InfluxDB2
 
 
@@ -58,6 +58,8 @@ def detect(db: InfluxDB2) -> None:
     fleet.unprotected_conffiles = node["unprotected_conffiles"]
     fleet.node = summary(node, db.candidate, fleet.cluster, fleet.rank)
     record_state(fleet, state, db.restores)
+    if is_v2_installed:
+        v1.select_downgrade(db, "influxdb2")
     if fleet.direction == "status" and is_v2_installed:
         _add_status_findings(db, node)
     _load_saved_servers(db, node)
@@ -77,7 +79,9 @@ def _load_saved_servers(db: InfluxDB2, node: Node2) -> None:
     change = recovery["unfinished"]
     if not change and not db.fleet.is_forward:
         change = recovery["last"]
-    if change:
+    if db.fleet.is_downgrade:
+        db.servers = servers_within_v2(node)
+    elif change:
         db.servers = dict(node["changes"].get(change["id"], {}))
     else:
         db.servers = {}

@@ -37,6 +37,7 @@ from ...influxdb.steps.trial import check_data_and_plan_trial, note_missing_tria
 from ...influxdb.summaries import config_summary
 from ...influxdb.verification import paths_of
 from .. import checks, conversion, estimates, replications
+from ..node import TOKEN_HASHING
 from ..scope import PACKAGE, InfluxDB2
 from .data import check_data, make_error
 from .rollback_preflight import check_rollback
@@ -45,8 +46,6 @@ HEALTH_SUBJECTS = ("service", "process", "config")
 """Id prefixes of the checks of the role influxdb that apply to any node."""
 V1_SUBJECTS = ("shards", "metastore", "database")
 """Id prefixes of its further checks for a node that runs 1.x."""
-TOKEN_HASHING = {"kind": "settings", "name": "use-hashed-tokens"}
-"""Announced for every upgrade, because versions before 2.8 ignore this setting."""
 
 
 def preflight(db: InfluxDB2) -> None:

@@ -77,11 +77,13 @@ def _check_losses(db: InfluxDB2, change: Change) -> ChangeInfo:
         **db.directories,
         backup_dir=db.fleet.backup_dir_of(change["id"]),
         restore=db.restores,
+        downgrade_to=change["source"] if db.fleet.is_downgrade else None,
         token=db.token or None,
     )
     if "lost" in losses:
         db.lost = losses["lost"]
-        db.fleet.findings += checks.loss_findings(losses, change["source"])
+        find_losses = checks.lost_token_findings if db.fleet.is_downgrade else checks.loss_findings
+        db.fleet.findings += find_losses(losses, change["source"])
     else:
         db.fleet.findings += [_unknown_losses(db, error_in(losses))]
     return losses
@@ -95,6 +97,8 @@ def _unknown_losses(db: InfluxDB2, error: FleetError) -> Finding:
         return not_checked(question, cause)
     if error.remedy:  # the snapshot does not help then
         return finding("metadata-unreadable", "error", cause, error.remedy)
+    if db.fleet.is_downgrade:
+        return finding("metadata-unreadable", "error", cause, "return to a full backup with dbfleet.upgrade.restore")
     if db.restores:
         remedy = "add metadata-unchecked to fleet_accept, and afterwards revoke again what you have revoked since the upgrade"
         return unknown("metadata-unchecked", question, cause, remedy, subjects=["rollback"])

@@ -6,10 +6,11 @@
 
 from __future__ import annotations
 
+import json
 import posixpath
 
 from .....module_utils._errors import FleetError
-from ...._node import packages
+from ...._node import downgrade, packages
 from ...._node.gates import require_no_blockers
 from ...._steps.modules import NODE_NOTE
 from ...influxdb.preflight import rehearsed
@@ -61,6 +62,9 @@ def stage_old_version(db: InfluxDB2) -> None:
     """Locate the rollback package. Test that 1.x would start, or announce how an earlier 2.x changes the service."""
     fleet = db.fleet
     old = db.servers["old"]
+    if fleet.is_downgrade:
+        # With fingerprint.json, the change counts as unverified while it has no verdict.
+        downgrade.begin(fleet, db.node, notes={"servers.json": json.dumps(db.servers), "fingerprint.json": "{}"})
     packages.locate_rollback_package(fleet, old["package"], None if db.converts else db.service)
     package = fleet.old_package["path"]
     if db.converts:
