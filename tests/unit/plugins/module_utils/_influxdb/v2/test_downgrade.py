@@ -199,3 +199,35 @@ def test_a_field_index_is_moved_aside_only_for_a_version_that_ignores_its_log(tm
     ]
     server.undo()
     assert [path.exists() for path in paths] == [stays, stays, True]
+
+
+def upgraded_from_outside(tmpdir, version, has_backup=True):
+    server = Server(tmpdir).migrate()
+    tmpdir.join("backup").remove()
+    tmpdir.join("süd", "bolt.pre-v2.8.0-upgrade.backup").write("damaged")
+    if has_backup:
+        stores.real(OLD, tmpdir / "süd" / "bolt.pre-v2.9.1-upgrade.backup")
+    tmpdir.join("backup", "downgrade.json").write('{"version": "%s"}' % version, ensure=True)
+    server.change = downgrade.Downgrade(server.dirs, str(tmpdir / "backup"), OPERATOR)
+    return server
+
+
+def test_without_our_copy_the_schema_is_derived_and_the_tokens_come_from_the_backup_of_influxd(tmpdir, saved):
+    server = upgraded_from_outside(tmpdir, OLD)
+    assert server.change.losses() == [LATER_NAME]
+    assert server.undo() and not server.change.needs_undo()
+    assert set(server.store().root) == set(saved.root)
+    assert server.store().records(store.TOKENS) == saved.records(store.TOKENS)
+    assert (server.store().migrations(), server.notebooks()) == (saved.migrations(), ["01", "02"])
+
+
+def test_without_any_copy_only_the_operator_token_stays(tmpdir):
+    server = upgraded_from_outside(tmpdir, OLD, has_backup=False)
+    tokens = len(server.store().records(store.TOKENS))
+    assert len(server.change.losses()) == tokens - 1
+    assert server.undo() and [one["token"] for one in server.store().records(store.TOKENS).values()] == [OPERATOR]
+
+
+def test_a_version_that_reads_hashes_keeps_the_metadata(tmpdir):
+    server = upgraded_from_outside(tmpdir, "2.8.0")
+    assert server.change.losses() == [] and not server.undo()

@@ -129,7 +129,7 @@ def test_the_findings_of_the_node_decide_a_rehearsal():
     ],
 )
 def test_a_change_without_a_trial_is_not_checked(direction, node, recovery, cause):
-    fleet = SimpleNamespace(direction=direction, findings=[], is_at_target="1.12.4".__eq__)
+    fleet = SimpleNamespace(direction=direction, findings=[], is_at_target="1.12.4".__eq__, is_downgrade=False)
     fleet.recovery = {"last": None, "unfinished": None, **recovery}
     db = SimpleNamespace(fleet=fleet, node=NODE | node, tries=False, restores=False)
     note_missing_trial(db)
@@ -180,7 +180,7 @@ def test_a_slow_query_is_not_checked_and_refuses_nothing():
 
 def test_a_node_that_an_error_refuses_misses_no_trial():
     error = {"id": "api-credentials", "severity": "error", "message": "The server refuses the credentials"}
-    fleet = SimpleNamespace(direction="upgrade", findings=[error])
+    fleet = SimpleNamespace(direction="upgrade", findings=[error], is_downgrade=False)
     note_missing_trial(SimpleNamespace(fleet=fleet, tries=False))
     assert fleet.findings == [error]
 
