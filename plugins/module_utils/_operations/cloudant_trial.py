@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Lets an older CouchDB read a clone of the node's databases, in a network of its own.
+"""Lets an older CouchDB read a clone of the node's databases.
 
 Check mode starts nothing. It reports what the files' headers show, and whether the node has the resources for a trial.
 """

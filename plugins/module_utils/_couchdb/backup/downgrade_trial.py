@@ -8,6 +8,7 @@ Before 3.4, CouchDB silently skips a header with an xxHash checksum, and so open
 empty. The files show that without a server. A document with such a checksum fails only when it is read, so the old
 version also reads every leaf revision, in a clone. Attachments have MD5 digests in every version.
 
+Each file gets an alias in the clone. So the server finds no _nodes, _dbs or _replicator, and contacts nobody.
 The clone has no indexes, and no query server runs. The rollback's own verification compares the views.
 """
 
@@ -15,6 +16,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import contextlib
 import os
 
@@ -36,16 +38,18 @@ from .locations import Installation
 from .trial import DIRECTORY, HEADROOM, MEMORY_BYTES, NoTrial, TrialRun
 
 NAMES = "databases"
-"""In the server's directory: one name on each line."""
+"""In the server's directory: one alias on each line."""
 CHUNK_BYTES = 1 << 20
 LOCK_SECONDS = 3600
 """How long to wait for the trial of a run whose controller was killed."""
+
+Copy = collections.namedtuple("Copy", ["name", "documents"])
 
 READ_DOCUMENTS = """
 [application:stop(Name) || Name <- [smoosh, ken, couch_replicator, couch_scanner]],
 Report = fun(Outcome, Subject) -> io:format("~n%s ~s ~s~n", [Outcome, Subject]) end,
 Read = fun(Name) ->
-    {ok, Db} = couch_db:open_int(Name, [{user_ctx, {user_ctx, null, [<<"_admin">>], undefined}}]),
+    {ok, Db} = couch_db:open_int(Name, []),
     Visit = fun(Info, Count) ->
         {ok, Leaves} = couch_db:open_doc_revs(Db, element(2, Info), all, []),
         [{ok, _} = Leaf || Leaf <- Leaves],
@@ -107,15 +111,10 @@ def _exclusive(directory):
         lock.release()
 
 
-def unread(expected, reports):
-    # type: (dict[str, int], list[str]) -> list[str]
+def unread(copies, reports):
+    # type: (dict[str, Copy], set[str]) -> list[str]
     """Return the databases of which the server has not read as many documents as their files have."""
-    counts = {}
-    for report in reports:
-        count, _colon, name = report.partition(":")
-        counts[name] = int(count)
-    # It adds its own name to _nodes.
-    return sorted(name for name, documents in expected.items() if counts.get(name, -1) < documents)
+    return sorted(copy.name for alias, copy in copies.items() if "{0}:{1}".format(copy.documents, alias) not in reports)
 
 
 class _DowngradeTrial(TrialRun):
@@ -154,8 +153,6 @@ class _DowngradeTrial(TrialRun):
 
     def require_resources(self):
         # type: () -> None
-        if not trial_server.can_isolate():
-            raise NoTrial("the node cannot create a network namespace")
         infos = [status(path, follow=True) for path in self._paths]
         size = sum(info.st_size for info in infos if info)
         self._require_resources(int(size * (1 + HEADROOM)) + live_copy.DISK_RESERVE, MEMORY_BYTES)
@@ -163,7 +160,7 @@ class _DowngradeTrial(TrialRun):
     def run(self):
         # type: () -> dict[str, t.Any]
         try:
-            documents = self._clone()
+            copies = self._clone()
             with execution.program_directory(self._params["package_bytes"]) as unpacked:
                 staging.unpack(self._params["package"], unpacked)
                 os.chmod(unpacked, 0o755)
@@ -175,33 +172,38 @@ class _DowngradeTrial(TrialRun):
             raise NoTrial("the disk space ran out" if is_full(error) else str(error))
         if not reports["finished"]:
             return {"unreadable": [], "problem": self._last_output()}
-        unreadable = unread(documents, reports["read"])
-        return {"unreadable": unreadable, "files": len(documents), "documents": sum(documents.values())}
+        documents = sum(copy.documents for copy in copies.values())
+        return {"unreadable": unread(copies, set(reports["read"])), "files": len(copies), "documents": documents}
 
     def _server(self):
         # type: () -> t.Any
         return trial_server.unpacked(self._installation, self._root, READ_DOCUMENTS, self._home, self._log)
 
     def _clone(self):
-        # type: () -> dict[str, int]
-        """Copy the databases for the server's user, and return the number of documents in each."""
-        documents = {}
-        make_dir(self._home)
+        # type: () -> dict[str, Copy]
+        """Copy the databases for the server's user, and describe each by its alias."""
+        data_dir = os.path.join(self._home, trial_server.DATA)
+        account = procfs.account_of(self._installation.pid)
+        make_dir(data_dir)
+        copies = {}
         with contextlib.closing(HeldFiles(on_file=lambda: None)) as held:
             live_copy.hold_databases(held, self._database_dir)
-            for path in sorted(filter(live_copy.is_database, held.files)):
-                copy = os.path.join(self._home, trial_server.DATA, os.path.relpath(path, self._database_dir))
-                make_dir(os.path.dirname(copy))
+            for number, path in enumerate(sorted(filter(live_copy.is_database, held.files))):
+                alias = "clone{0}".format(number)
+                copy = os.path.join(data_dir, alias + ".couch")
                 with held.open(path) as reader:
                     self._copy(reader, copy, held.files[path].size)
                 held.release(path)
+                os.chown(copy, *account)
                 last_header = header.read(copy)
                 if last_header:  # otherwise it is being created
-                    documents[self._name(path)] = last_header.documents
-        with open(os.path.join(self._home, NAMES), "wb") as names:
-            names.write(to_bytes("\n".join(sorted(documents))))
-        self._hand_over()
-        return documents
+                    copies[alias] = Copy(self._name(path), last_header.documents)
+        names = os.path.join(self._home, NAMES)
+        with open(names, "wb") as stream:
+            stream.write(to_bytes("\n".join(sorted(copies))))
+        for path in (names, data_dir):
+            os.chown(path, *account)
+        return copies
 
     def _copy(self, reader, copy, size):
         # type: (t.Any, str, int) -> None
@@ -210,10 +212,3 @@ class _DowngradeTrial(TrialRun):
         with open(copy, "wb") as writer:
             for position in range(0, size, CHUNK_BYTES):
                 writer.write(reader.read(min(CHUNK_BYTES, size - position)))
-
-    def _hand_over(self):
-        # type: () -> None
-        uid, gid = procfs.account_of(self._installation.pid)
-        for directory, subdirectories, names in os.walk(self._home):
-            for name in subdirectories + names:
-                os.chown(os.path.join(directory, name), uid, gid)

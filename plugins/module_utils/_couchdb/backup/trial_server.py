@@ -47,8 +47,10 @@ max_dbs_open = 100
 trial = -hashed-{random}00000000,{random}
 [chttpd]
 bind_address = 127.0.0.1
+port = 0
 [httpd]
 bind_address = 127.0.0.1
+port = 0
 [log]
 writer = stderr
 level = critical
@@ -85,7 +87,7 @@ halt().
 """ % MARK
 """Prints MARK, an outcome and its subject on each line. The third field of a shard's record is its node."""
 
-Start = collections.namedtuple("Start", ["program", "argv", "environ", "root", "script"])
+Start = collections.namedtuple("Start", ["program", "argv", "environ", "root", "script", "is_isolated"])
 """How to start one version, and the Erlang script that it runs."""
 
 CLONE_NEWNET = 0x40000000
@@ -119,20 +121,29 @@ def _leave_network():
         fcntl.ioctl(control, SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))
 
 
-class IsolatedLauncher(Launcher):
+class BoundLauncher(Launcher):
+    """Starts a server that ends with this process."""
+
+    def switch(self):
+        # type: () -> None
+        super(BoundLauncher, self).switch()
+        ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, int(signal.SIGKILL))  # a change of user would clear it
+
+
+class IsolatedLauncher(BoundLauncher):
     def switch(self):
         # type: () -> None
         _leave_network()
         super(IsolatedLauncher, self).switch()
-        ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, int(signal.SIGKILL))  # a change of user would clear it
 
 
-def _launcher(program, pid):
-    # type: (str, int) -> t.Any
+def _launcher(start, pid):
+    # type: (Start, int) -> t.Any
     if runtime().selection:
         return ImageLauncher(runtime(), has_network=False)
     uid, _gid = procfs.account_of(pid)
-    return IsolatedLauncher(program, procfs.user_name(uid), procfs.service_unit(pid))
+    kind = IsolatedLauncher if start.is_isolated else BoundLauncher
+    return kind(start.program, procfs.user_name(uid), procfs.service_unit(pid))
 
 
 def running(installation, node, directory, log):
@@ -145,21 +156,24 @@ def running(installation, node, directory, log):
     for flag in ("boot", "config"):
         argv += ["-" + flag, procfs.flag_value(installation.arguments, flag)]
     environ["DBFLEET_NODE"] = node
-    return _started(installation, Start(program, argv, environ, installation.root, OPEN_SHARDS), directory, log)
+    return _started(installation, Start(program, argv, environ, installation.root, OPEN_SHARDS, True), directory, log)
 
 
 def unpacked(installation, root, script, directory, log):
     # type: (t.Any, str, str, str, str) -> t.Any
-    """Like running(), for the version that is unpacked in root, and with another Erlang script."""
+    """Like running(), for the version that is unpacked in root, and with another Erlang script.
+
+    Where no network can be created, it listens on a free loopback port. So its clone must name no peer or replication.
+    """
     program = os.path.join(root, "bin", "couchdb")  # only it knows the variables of its build
     environ = {"PATH": PATH, "COUCHDB_ARGS_FILE": os.devnull}
-    return _started(installation, Start(program, [program], environ, root, script), directory, log)
+    return _started(installation, Start(program, [program], environ, root, script, can_isolate()), directory, log)
 
 
 @contextlib.contextmanager
 def _started(installation, start, directory, log):
     # type: (t.Any, Start, str, str) -> t.Iterator[t.Any]
-    launcher = _launcher(start.program, installation.pid)
+    launcher = _launcher(start, installation.pid)
     with launcher.handed_over(directory) as home, open(log, "wb") as output:
         settings = os.path.join(directory, "trial.ini")
         live_file.create(settings, _settings(installation, home))

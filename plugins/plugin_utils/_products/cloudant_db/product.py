@@ -61,7 +61,7 @@ def rollback_footprint(facts: Facts) -> Iterator[str]:
     yield from swap_footprint(facts)
     yield from _change_footprint(facts)
     if facts.get("fleet_is_downgrade"):
-        yield Routine("Runs the old version from /usr/lib/dbfleet on a copy of the databases, without a network")
+        yield Routine("Runs the old version from /usr/lib/dbfleet on a copy of the databases, on loopback")
     change = recorded_change(facts)
     if READS_BOTH.applies_to(release(change["target"])):
         yield REMOVES_FORMATS

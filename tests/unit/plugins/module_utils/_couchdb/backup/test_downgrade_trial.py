@@ -35,5 +35,6 @@ def test_the_checksum_of_the_last_complete_header_counts(tmpdir, length, is_md5)
 
 
 def test_a_database_is_unread_unless_all_its_documents_were_counted():
-    expected = {"_nodes": 1, "empty": 0, "short": 2, "crashed": 0}
-    assert downgrade_trial.unread(expected, ["2:_nodes", "0:empty", "1:short"]) == ["crashed", "short"]
+    databases = {"a": ("_nodes", 1), "b": ("empty", 0), "c": ("short", 2), "d": ("crashed", 0)}
+    copies = {alias: downgrade_trial.Copy(*database) for alias, database in databases.items()}
+    assert downgrade_trial.unread(copies, {"1:a", "0:b", "1:c"}) == ["crashed", "short"]
