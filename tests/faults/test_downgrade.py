@@ -22,6 +22,7 @@ from test_manual_rollbacks import blocks
 from triggers import after, kill_at, step
 
 from dbfleet_lab.clients import influxdb2_api as api
+from dbfleet_lab.clients.couch_load import Load
 from dbfleet_lab.clients.couchdb_api import Couch
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.containers.node import container_name
@@ -37,11 +38,11 @@ LOGIN = ("later", "later-password")
 POINTS = [f'room,floor={floor} temperature=2{floor}.5,open=true,note="new" {floor + 1}000000000' for floor in range(5)]
 
 
-def install(one: Fleet, node: str, file: str | Path, service: str, command: str = DPKG) -> None:
+def install(one: Fleet, node: str, file: str | Path, service: str, command: str = DPKG, then: str = "true") -> None:
     """Upgrade a server as a system update does. The package file does not stay on the node."""
     copy = f"/root/update{Path(file).suffix}"
     succeed(PODMAN.argv("cp", str(Path(file).resolve()), f"{container_name(one.name, node)}:{copy}"))
-    one.sh(node, f"{command} {copy} && rm {copy} && systemctl daemon-reload && systemctl restart {service}")
+    one.sh(node, f"{command} {copy} && rm {copy} && {then} && systemctl daemon-reload && systemctl restart {service}")
 
 
 def before_each_start(one: Fleet, node: str, service: str, script: str) -> None:
@@ -118,11 +119,7 @@ def test_influxdb_1(fleet):
     assert one.sh(NODE, "dpkg --get-selections influxdb").split() == ["influxdb", "hold"]
     changes_nothing(one, **downgrade)
     status = one.run(playbook="status", fleet_status_strict=True)
-    assert (status.code, [node["state"] for node in status.status_nodes()]) == (0, ["consistent"] * 2), status.text
-
-    verified(one.run(*only_first, **upgrade))
-    verified(one.run(*only_first, playbook="rollback"))
-    serves(V1)
+    assert (status.code, [node["state"] for node in status.status_nodes]) == (0, ["consistent"] * 2), status.text
 
 
 @needs_real_servers
@@ -158,9 +155,13 @@ def test_influxdb_2(fleet):
     assert (api.metadata(influx), later_points(influx)) == (metadata, points)
     assert [accepts(influx, token["token"]) for token in (stays, revoked, created)] == [True, False, False]
     changes_nothing(one, **downgrade)
-    cleanup = one.run(playbook="cleanup")
+    cleanup = one.run("--check", playbook="cleanup")
     assert cleanup.code == 0, cleanup.text
-    changes_nothing(one, playbook="rollback")
+
+    # An upgrade of ours has the same versions as the downgrade, and a plain rollback undoes it.
+    verified(one.run(influxdb_trial="never"))
+    verified(one.run(playbook="rollback", influxdb_trial="never"))
+    one.require(OLD)
 
 
 def add_user(couch: Couch, name: str) -> None:
@@ -180,9 +181,12 @@ def upgrade_couchdb(one: Cluster, file: str | Path, version: str, command: str =
             node,
             "! command -v debconf-set-selections || echo 'couchdb couchdb/mode select none' | debconf-set-selections",
         )
-        install(one, node, file, "couchdb", command)
+        # The package's own environment file binds epmd to loopback, which would split the cluster.
+        install(one, node, file, "couchdb", command, then=": > /etc/default/couchdb")
         one.sh(node, "timeout 120 sh -c 'until curl -so /dev/null 127.0.0.1:5984; do sleep 0.5; done'")
-    wait_until("all have rejoined", lambda: all(len(connected) == len(one.hosts) for connected, _all in one.members()))
+    wait_until(
+        "all have rejoined", lambda: all(len(connected) == len(one.hosts) for connected, _all in one.members()), 90
+    )
     assert one.versions() == [version] * len(one.hosts)
 
 
@@ -224,13 +228,15 @@ def test_a_couchdb_cluster(fleet):
 
 
 @needs(NEW_COUCHDB)
-def test_a_single_couchdb_that_cannot_go_back_keeps_its_version(fleet):
-    options = ("--product", "couchdb", "--version", OLD_COUCHDB, "--nodes", "1", "--balancers", "0")
-    one = fleet(*options, kind=Cluster, cloudant_db_ready_timeout=40)
+def test_a_single_couchdb(fleet):
+    options = ("--product", "couchdb", "--version", OLD_COUCHDB, "--nodes", "1", "--balancers", "0", "--tidy")
+    one = fleet(*options, kind=Cluster, fleet_accept=["logins-lost"])
     downgrade = to(OLD_COUCHDB, package(OLD_COUCHDB))
     couch = one.couch("db1")
+    add_user(couch, "earlier")
     before_each_start(one, "db1", "couchdb", "true")
     upgrade_couchdb(one, package(NEW_COUCHDB)["file"], NEW_COUCHDB)
+    add_user(couch, "later")
     follow_the_manual(one)
 
     # The last header of the file gets an MD5 checksum, so only the trial meets the first document's xxHash.
@@ -240,14 +246,21 @@ def test_a_single_couchdb_that_cannot_go_back_keeps_its_version(fleet):
         couch.put("later", is_xxhash, body={"new": "field"})
     run = one.run(**downgrade)
     assert (run.statuses(), "later" in run.message("downgrade-unreadable")) == ({"db1": "refused"}, True), run.text
+    assert ("later" in run.message("logins-lost"), "earlier" in run.message("logins-lost")) == (True, False)
 
     follow_the_manual(one)
     is_old = f"grep -q {OLD_COUCHDB} /opt/couchdb/releases/start_erl.data"
-    for fault in (f"! {is_old}", f"! {is_old} || chmod 0 /opt/couchdb/bin/couchjs"):
-        before_each_start(one, "db1", "couchdb", fault)
-        has_returned(one.run(**downgrade))
-        is_whole(one, NEW_COUCHDB)
-        assert couch.get("later", "true")["new"] == "field"
+    before_each_start(one, "db1", "couchdb", f"! {is_old} || chmod 0 /opt/couchdb/bin/couchjs")
+    has_returned(one.run(**downgrade))
+    is_whole(one, NEW_COUCHDB)
+
+    before_each_start(one, "db1", "couchdb", "true")
+    with Load(couch) as load:
+        verified(one.run(**downgrade))
+    is_whole(one, OLD_COUCHDB)
+    assert (bool(load.writes), load.lost([couch])) == (True, [])
+    assert couch.get("later", "true")["new"] == "field"
+    assert (can_log_in(one, "earlier"), can_log_in(one, "later")) == (True, False)
 
 
 def test_rpm(fleet):

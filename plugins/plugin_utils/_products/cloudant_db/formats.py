@@ -95,7 +95,8 @@ def downgrade_setting_findings(files: Sequence[Facts], former: str, running: str
 
 def unreadable_finding(files: Sequence[str], former: str) -> Finding:
     """Return the error for the shards and node-local databases that the former version would lose."""
-    databases = sorted({SHARD_NAME.sub(r"\g<database>", name) for name in files})
+    names = {SHARD_NAME.sub(r"\g<database>", name) for name in files}
+    databases = sorted(names, key=lambda name: (name.startswith("_"), name))  # the message has only the first few
     message = (
         f"CouchDB {former} cannot read these databases, and could show them as empty or outdated: {some(databases)}"
     )

@@ -70,7 +70,9 @@ def of_rollback(facts: Facts) -> Iterator[str]:
     node = facts.get("influxdb_node") or {}
     old_version = recorded_change(facts)["source"]
     yield from swap_footprint(facts)
-    yield "Undoes any edits that the upgrade made to the configuration, and keeps yours"
+    is_downgrade = facts.get("fleet_is_downgrade")
+    if not is_downgrade:
+        yield "Undoes any edits that the upgrade made to the configuration, and keeps yours"
     yield _test_servers(facts)
     if facts.get("influxdb_uses_snapshot"):
         yield from SNAPSHOT
@@ -78,6 +80,8 @@ def of_rollback(facts: Facts) -> Iterator[str]:
         yield from compaction_guard(node, node.get("shards") or {}, old_version)
     if restores_snapshot(facts):
         yield RESTORES_SNAPSHOT
+    elif is_downgrade:
+        yield MOVES_INDEXES
     else:
         yield from _rollback_writes(has_raft(old_version))
     if may_have_continuous_queries(node):
