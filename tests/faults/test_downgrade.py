@@ -230,7 +230,7 @@ def test_a_couchdb_cluster(fleet):
 @needs(NEW_COUCHDB)
 def test_a_single_couchdb(fleet):
     options = ("--product", "couchdb", "--version", OLD_COUCHDB, "--nodes", "1", "--balancers", "0", "--tidy")
-    one = fleet(*options, kind=Cluster, fleet_accept=["logins-lost"])
+    one = fleet(*options, kind=Cluster, fleet_accept=["logins-lost"], fleet_hosts="db1")
     downgrade = to(OLD_COUCHDB, package(OLD_COUCHDB))
     couch = one.couch("db1")
     add_user(couch, "earlier")
