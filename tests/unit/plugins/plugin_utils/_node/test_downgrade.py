@@ -216,7 +216,7 @@ def test_the_findings_of_the_trial_of_couchdb(trial, expected):
 
 def test_unreadable_shards_are_named_by_their_database():
     files = ["_dbs", "shards/00000000-7fffffff/a/b.1700000000", "shards/80000000-ffffffff/a/b.1700000000"]
-    assert formats.unreadable_finding(files, "3.3.1")["subjects"] == ["a/b", "_dbs"]
+    assert formats.unreadable_finding(files, "3.3.1")["message"].endswith(": a/b, _dbs")
 
 
 @pytest.mark.parametrize(("old", "is_refused"), [("3.3.1", True), ("3.4.3", False)])
