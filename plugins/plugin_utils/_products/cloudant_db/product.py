@@ -31,7 +31,7 @@ from ..._versions import release
 from ..cloudant.local import installer_footprint
 from . import configuration, full_backup
 from .scope import CloudantDb
-from .steps import detection, maintenance, plain_restart, rejoin, remote, rollback, upgrade
+from .steps import detection, downgrade, maintenance, plain_restart, rejoin, remote, rollback, upgrade
 from .steps.preflight import preflight
 
 REMOVES_FORMATS = "Ends the settings of 00-dbfleet-rollback.ini, if it exists and no rollback needs it"
@@ -61,6 +61,8 @@ def rollback_footprint(facts: Facts) -> Iterator[str]:
         return
     yield from swap_footprint(facts)
     yield from _change_footprint(facts)
+    if facts.get("fleet_is_downgrade"):
+        yield Routine("Runs the old version from /usr/lib/dbfleet on a copy of the databases, on loopback")
     change = recorded_change(facts)
     if READS_BOTH.applies_to(release(change["target"])):
         yield REMOVES_FORMATS
@@ -164,6 +166,7 @@ PRODUCT = Product(
         plain_restart.record_restart_baseline,
         plain_restart.prepare_plain_restart,
         plain_restart.fail_restart,
+        downgrade.stage_downgrade,
         rollback.prepare_rollback,
         rollback.undo,
         rollback.record_failure,
