@@ -31,8 +31,8 @@ config-since:
   action: Make the same settings for 1.x, then accept this.
 continuous-queries:
   severity: blocker
-  meaning: 2.x does not run continuous queries.
-  action: Create a Flux task for each after the upgrade.
+  meaning: A continuous query [gets no task](../influxdb2.md#continuous-queries), because it is not plain or not verified. It stops with 2.x.
+  action: Write a Flux task for it after the upgrade. The report has its text.
 inputs-unsupported:
   severity: blocker
   meaning: 2.x has no UDP, Graphite, collectd or OpenTSDB input, no Unix socket and no JWT login. A warning if they are unused.
@@ -110,6 +110,10 @@ subscriptions-missed:
   severity: warning
   meaning: The subscriptions return with a rollback to 1.x, but get none of the points that were written under 2.x.
   action: If a subscriber needs them, export that period with `influx_inspect export`, and import it there.
+tasks-created:
+  severity: info
+  meaning: A conversion has replaced continuous queries by [verified tasks](../influxdb2.md#continuous-queries).
+  action: Nothing.
 tasks-failing:
   severity: warning
   meaning: The last run of a task, check or notification rule has failed, although it has succeeded before.

@@ -43,6 +43,7 @@ def payload():
     from ..module_utils._operations import (  # noqa: F401
         influxdb2_change_info,
         influxdb2_node_info,
+        influxdb2_tasks,
         influxdb_backup,
         influxdb_catch_up,
         influxdb_convert_shards,

@@ -114,7 +114,9 @@ options:
     default: false
     version_added: 0.3.0
   queries:
-    description: Read-only InfluxQL statements to compare, each with the keys C(database), C(query) and optionally C(name).
+    description:
+      - Read-only InfluxQL statements to compare, each with the keys C(database), C(query) and optionally C(name).
+      - Between two versions of 2.x, C(query) can be Flux. It then needs no C(database), and C(org) can name its organization.
     type: list
     elements: dict
     default: []
@@ -174,6 +176,12 @@ options:
       password:
         description: That user's password.
         type: str
+  tasks:
+    description: With O(conversion), the Flux tasks to compare with the continuous queries that they replace. The roles set it.
+    type: list
+    elements: dict
+    default: []
+    version_added: 0.8.0
 """
 
 EXAMPLES = r"""
@@ -232,6 +240,12 @@ queries:
   type: list
   elements: dict
   version_added: 0.3.0
+tasks:
+  description: For each of O(tasks), the name of its C(query), and the C(reason) why it is not verified, which is empty if it is.
+  returned: after a trial
+  type: list
+  elements: dict
+  version_added: 0.8.0
 findings:
   description: What differs or could not be checked in the limits, shards, logged and continuous queries, subscriptions and logins.
   returned: after a trial

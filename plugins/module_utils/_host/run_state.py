@@ -48,6 +48,7 @@ These are in the backup directory of a change:
     checked-rollback.json       the same from the rollback's preflight
     proved.json, accepted.json  the successful comparison, or the loss that the operator accepted
     upgrade-verdict.json        the upgrade's verdict, moved there when a rollback begins
+    tasks.json                  InfluxDB 2: the tasks that replace continuous queries in a conversion
     servers.json                InfluxDB 2: the package, paths and address of both versions
     cluster.json                InfluxDB 0.7 and 0.8: the members. CouchDB: also _security and the file formats
 """

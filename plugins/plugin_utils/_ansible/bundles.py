@@ -34,6 +34,7 @@ _COUCHDB = {"cloudant_baseline", "cloudant_config", "cloudant_config_info", "clo
 _INFLUXDB = {
     "influxdb2_change_info",
     "influxdb2_node_info",
+    "influxdb2_tasks",
     "influxdb_backup",
     "influxdb_catch_up",
     "influxdb_convert_shards",

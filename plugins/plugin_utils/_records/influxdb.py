@@ -43,6 +43,7 @@ class ChangeInfo(ModuleResult, total=False):
     grants: Facts
     without_policy: list[str]
     reserved_tags: Facts
+    queries: list[Facts]  # the continuous queries, with the fields and tags of their sources
     runtime: Facts  # the variables for the Go runtime
     overrides: Facts
     obstacle: str
@@ -57,6 +58,46 @@ class ChangeInfo(ModuleResult, total=False):
     subscriptions: list[str]
     loses_token: bool
     edited: list[str]
+
+
+class StoppedQuery(TypedDict):
+    """A continuous query that gets no task in a conversion."""
+
+    query: str  # its name in messages
+    text: str
+    reason: str
+
+
+class Translation(TypedDict):
+    """A task for a continuous query. See module_utils/_influxdb/schedule/replacements.py."""
+
+    query: str
+    database: str
+    text: str
+    name: str
+    flux: str
+    offset: int
+    stored: str
+
+    # Only for the trial:
+    samples: list[str]  # line protocol
+    sample_time: int  # of the run that reads them
+
+
+class Translations(TypedDict):
+    """influxdb2_translations. Until the trial, the tasks are not verified."""
+
+    tasks: list[Translation]
+    stopped: list[StoppedQuery]
+
+
+class CreatedTasks(ModuleResult, total=False):
+    """The result of influxdb2_tasks. All are empty if an earlier run has created the tasks."""
+
+    created: list[str]
+    stopped: list[StoppedQuery]
+    made_up: list[str]  # as in ScheduledWork
+    missed: list[str]
 
 
 class CatchUp(ModuleResult, total=False):

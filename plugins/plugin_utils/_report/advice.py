@@ -4,7 +4,8 @@
 
 """Builds the report's "What to do next" section.
 
-An interrupted server comes first, and no entry then simply advises another run.
+An interrupted server comes first, and no entry then simply advises another run. Continuous queries that have
+stopped come next.
 Advice for the whole run follows: for a missing or refused plan, a dry run, a success, or a snapshot that can fill
 a disk. Then every node with a bad status, a postponement or a wait gets the steps for that status, unless the advice
 for the run covers it. Nodes with the same status and steps share an entry. The reminder to update the configuration
@@ -20,7 +21,7 @@ from collections.abc import Callable, Sequence
 from ...module_utils._evidence import REJECTED
 from ...module_utils._verdict import ACCEPT_PARTIAL
 from .._records.change import CLUSTER_REFUSED
-from . import fold, interruptions, out_of_service, status
+from . import fold, interruptions, out_of_service, status, stopped_queries
 from . import formatting as fmt
 from .full_backup import last_resort, restore_command
 from .handback import TITLE, handback
@@ -88,6 +89,10 @@ class _Context:
 def advice(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[Advice]:
     """Return the next steps, the most urgent first."""
     entries = _entries(run, plan, nodes)
+    if steps := stopped_queries.steps(nodes):
+        for entry in entries:
+            entry["steps"] = [step.removeprefix(NOTHING) for step in entry["steps"]]
+        entries.insert(0, _general_entry(steps))
     interrupted = interruptions.hosts(nodes)
     if not interrupted:
         return entries

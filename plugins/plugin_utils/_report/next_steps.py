@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from . import advice, clients, interruptions, not_checked, scheduled_work, status
+from . import advice, clients, interruptions, not_checked, scheduled_work, status, stopped_queries
 from . import formatting as fmt
 from .records import NodeReport, Report
 
@@ -42,7 +42,7 @@ def next_steps(report: Report, follows_plan: bool) -> list[str]:
         lines = [line.removeprefix(advice.NOTHING) for line in lines]
         reminder = f"Look into what is marked {' or '.join(leftovers)}."
         if report["ok"]:
-            lines.insert(0, reminder)
+            lines.insert(len(stopped_queries.steps(report["nodes"])), reminder)
         else:  # a failed node is more urgent
             lines.append(reminder)
     is_said = any(advice.SAME_PLAYBOOK in line for line in lines)

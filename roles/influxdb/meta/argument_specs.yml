@@ -128,6 +128,7 @@ argument_specs:
       influxdb_trial_queries:
         description:
           - Read-only InfluxQL queries that the trial runs on both versions, each with C(database), C(query) and optionally C(name).
+          - Between two versions of 2.x, C(query) can be Flux that only reads. It needs no C(database), and C(org) can name its organization.
           - An error or different rows stop the run before any change.
           - A query is listed as not checked if it runs out of memory, or takes more than ten times O(influxdb_timeout).
         type: list

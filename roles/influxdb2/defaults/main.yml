@@ -3,3 +3,4 @@
 influxdb_token: ""
 influxdb_org: ""
 influxdb_v2_dir: ""
+influxdb_translate_queries: true

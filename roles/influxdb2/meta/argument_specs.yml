@@ -22,6 +22,13 @@ argument_specs:
           - By default C(/var/lib/influxdb) if the data is there, or else C(influxdb2) beside the data directory.
         type: str
         default: ""
+      influxdb_translate_queries:
+        description:
+          - Coming from 1.x, replace each plain continuous query by a Flux task, if the trial verifies that both give the same values.
+          - If false, no task is created, and C(continuous-queries) blocks for every query.
+        type: bool
+        default: true
+        version_added: 0.8.0
   preflight:
     author: dbfleet contributors
     short_description: Run the preflight checks

@@ -124,6 +124,7 @@ PATHS = (
         FINISHES,
     ),
     Kind("script", r"POST /api/v2/query/ast$", "the length of the text, which is only parsed", FINISHES),
+    Kind("task", r"POST /api/v2/tasks$", "one record in the bolt file; no check sends it", FINISHES),
     Kind(
         "resumed run", r"POST /api/v2/tasks/\w+/runs$", "one run that the stop has canceled, which is queued", FINISHES
     ),

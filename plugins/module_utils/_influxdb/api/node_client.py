@@ -13,7 +13,7 @@ __metaclass__ = type
 import contextlib
 import socket
 
-from ansible.module_utils.common.text.converters import to_native
+from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError
@@ -109,6 +109,14 @@ class Api(QueryReader):
         except QueryFailed:
             return []
 
+    def write_to_clone(self, database, policy, lines):
+        # type: (str, str, list[str]) -> None
+        """Write line protocol. Raises FleetError unless the server is a clone, and stores every point."""
+        path = "/write?" + to_native(encode_form({"db": database, "rp": policy}))
+        error = b"".join(self._request("POST", path, to_bytes(u"\n".join(map(to_text, lines))), "text/plain"))
+        if error:
+            raise QueryFailed(error.decode("utf-8", "replace").strip(), "a write")
+
     def _response(self, params):
         # type: (dict[str, str]) -> t.Iterator[bytes]
         form = encode_form(params)
@@ -119,7 +127,8 @@ class Api(QueryReader):
     def _request(self, method, path, body=None, content_type=FORM["Content-Type"]):
         # type: (str, str, t.Optional[bytes], str) -> t.Iterator[bytes]
         """Send a request that is not InfluxQL, and return the body in pieces."""
-        live.admit_path(method, path)
+        if not self.is_clone:
+            live.admit_path(method, path)
         return self._exchange(method, path, body, content_type)
 
     def _exchange(self, method, path, body, content_type=FORM["Content-Type"]):

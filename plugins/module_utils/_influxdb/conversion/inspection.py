@@ -40,7 +40,7 @@ from ..v2 import metastore, queues, settings, startup, store
 from ..v2.api2 import Api2
 from ..v2.downgrade import Downgrade
 from ..verify.catalog import Catalog
-from . import conversion, losses, metadata_conversion, reserved_tags
+from . import conversion, losses, metadata_conversion, query_sources, reserved_tags
 from .last_writer import last_writer
 
 SERVERS = "servers.json"
@@ -242,12 +242,14 @@ def before_conversion(params):
     except FleetError as error:
         obstacle = problem_of(error)
     kinds = ("settings", "defaults", "anonymous", "administrators", "jobs")
+    api = Api(params["source"])
     return {
         "observation": {kind: observed[kind] for kind in kinds},
         "buckets": metadata_conversion.buckets_by_name(stored),
         "grants": metastore.grants(stored),
         "without_policy": _databases_without_policy(stored),
-        "reserved_tags": reserved_tags.find(Api(params["source"]), stored["databases"], params["period"]),
+        "reserved_tags": reserved_tags.find(api, stored["databases"], params["period"]),
+        "queries": query_sources.survey(api, stored),
         "runtime": _go_variables(observer.service),
         "overrides": _overrides(observer.service),
         "obstacle": obstacle,

@@ -26,6 +26,7 @@ from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
 from ..._host.paths import os_path, path_text
 from ..formats import meta_file
+from ..schedule.replacements import Replacements
 from ..snapshot import snapshot
 from ..v2 import metastore, store
 from ..verify import catalog
@@ -68,7 +69,8 @@ def of_rollback(record, dirs, backup_dir, discards):
     first = first_store(backup_dir, ACCOUNTS + EDITABLE)
     v1_users = set(meta_file.password_hashes(meta_db))
 
-    losses = [Loss(name, regains_access=False) for name in _created(current, dirs["sqlite"], set(record["objects"]))]
+    expected = set(record["objects"]).union(_translated_tasks(current, backup_dir))
+    losses = [Loss(name, regains_access=False) for name in _created(current, dirs["sqlite"], expected)]
     after_rollback = dict(metastore.portable_v1(meta_db_after_rollback))
     losses.extend(sorted(_reverted(current, after_rollback, record["buckets"])))
     if first:
@@ -105,6 +107,14 @@ def _meta_db_of_1x(record, backup_dir):
         copy = os.path.join(snapshot.Snapshot(backup_dir, 1).dirs["meta"], "meta.db")
         raise FleetError(problem_of(error), remedy="replace it by {0}, with its owner".format(path_text(copy)))
     return content
+
+
+def _translated_tasks(current, backup_dir):
+    # type: (store.Store, str) -> list[str]
+    """Return the unedited tasks that replace continuous queries. Those run again after the rollback."""
+    scripts = {task["flux"] for task in Replacements(backup_dir).tasks}
+    kind = store.LISTED[store.TASKS]
+    return [store.name_of(kind, key, task) for key, task in current.each(store.TASKS) if task.get("flux") in scripts]
 
 
 def _created(current, sqlite_path, first_names):

@@ -148,7 +148,7 @@ class Backfill(object):
         for outage in self._gap.outages:
             first = max(outage.stopped, outage.up - MAX_AGE) - job.offset - SCHEDULER_LAG
             times.update(job.times(first, max(outage.resent - job.offset, outage.up)))
-        return times - {job.resumed}
+        return {moment for moment in times if moment >= job.replaced_until} - {job.resumed}
 
     def _was_lost(self, job, moment):
         # type: (Job, int) -> bool
@@ -234,7 +234,7 @@ class Backfill(object):
             return "other scheduled work writes the same series"
         # The target is read again, because those checks can take long.
         stored = job.stored(moment, set(result))
-        if any(key in stored and not _is_same(stored[key], result[key]) for key in result):
+        if any(key in stored and not is_same(stored[key], result[key]) for key in result):
             return "it would replace stored values, which may lack resent points or be a client's"
         self._policy.checkpoint()
         self._account.changed = True
@@ -262,8 +262,9 @@ class Backfill(object):
     def _report(self, job, outcomes):
         # type: (Job, dict[int, str]) -> None
         for outage in self._gap.outages:
-            if outage.up - outage.stopped > MAX_AGE:
-                self._account.missed_period(job, outage.stopped, outage.up - MAX_AGE)
+            since = max(outage.stopped, job.replaced_until)
+            if outage.up - since > MAX_AGE:
+                self._account.missed_period(job, since, outage.up - MAX_AGE)
         for outcome, times in itertools.groupby(sorted(outcomes), outcomes.get):
             if outcome == BACKFILLED:
                 self._account.backfilled(job, list(times))
@@ -278,11 +279,12 @@ def _series_of(keys):
 
 def _holds(stored, result):
     # type: (dict[Key, t.Any], dict[Key, t.Any]) -> bool
-    return all(_is_same(stored.get(key), value) for key, value in result.items())
+    return all(is_same(stored.get(key), value) for key, value in result.items())
 
 
-def _is_same(first, second):
+def is_same(first, second):
     # type: (t.Any, t.Any) -> bool
+    """Return whether two values are equal, but for the rounding of floats."""
     types = {type(first), type(second)}
     if types in ({float}, {float, int}):  # JSON has no fraction for a whole float
         return bool(abs(first - second) <= ROUNDING * abs(first))

@@ -22,10 +22,12 @@ from ..._host.paths import os_path
 from ..._host.store import read_json
 from ..api import node_client
 from ..api.timestamps import BILLION, parse_time
-from .backfill import OFFSET_WAIT, TIME_LIMIT, Backfill, Policy
+from .backfill import OFFSET_WAIT, SCHEDULER_LAG, TIME_LIMIT, Backfill, Policy
 from .continuous import query_jobs
+from .job import Job  # noqa: F401 (read by type comments)
 from .losses import Losses, end_delete_logs
-from .outages import Account, Ledger
+from .outages import Account, Gap, Ledger  # noqa: F401 (Gap is read by type comments)
+from .replacements import Replacements
 from .task_runs import task_jobs
 from .tasks import TaskServer
 from .worker import run_detached
@@ -77,37 +79,49 @@ def _result(account):
 
 def _close_gaps_under_lock(params, state_dir, account):
     # type: (dict[str, t.Any], str, Account) -> dict[str, t.Any]
+    def work(policy):
+        # type: (Policy) -> dict[str, t.Any]
+        # The ledger is read again, because an earlier backfill may have added to it.
+        _close_gaps(params, Ledger(state_dir), account, policy)
+        end_delete_logs(state_dir)
+        return _result(account)
+
+    return run_alone(params, work)
+
+
+def run_alone(params, work):
+    # type: (dict[str, t.Any], t.Callable[[Policy], dict[str, t.Any]]) -> dict[str, t.Any]
+    """Return work(policy), which runs detached as the node's only backfill. params: ARGUMENTS."""
+    state_dir = os_path(params["state_dir"])
     # The backfill of a killed run can still be at work on the node.
     lock = Lock(os.path.join(state_dir, LOCK))
     patience = params["delay"] + 2 * TIME_LIMIT
     if not lock.take({"pid": os.getpid()}, patience):
         raise FleetError("An earlier backfill is still waiting for the server")
 
-    def work(require_module):
+    def detached(require_module):
         # type: (t.Callable[[], None]) -> dict[str, t.Any]
-        # The ledger is read again, because that backfill may have added to it.
-        _close_gaps(params, Ledger(state_dir), account, require_module)
-        end_delete_logs(state_dir)
-        return _result(account)
+        ledger = Ledger(state_dir)
+        outages = ledger.recorded_outages()
+
+        def checkpoint():
+            # type: () -> None
+            require_module()
+            if ledger.recorded_outages() != outages:
+                raise FleetError("A rollback or a cleanup has ended the backfill")
+
+        return work(Policy(params["enabled"], params["limit"], checkpoint=checkpoint))
 
     try:
-        return run_detached(work, params["delay"] + OFFSET_WAIT + max(params["timeout"], TIME_LIMIT))
+        return run_detached(detached, params["delay"] + OFFSET_WAIT + max(params["timeout"], TIME_LIMIT))
     finally:
         lock.release()
 
 
-def _close_gaps(params, ledger, account, require_module):
-    # type: (dict[str, t.Any], Ledger, Account, t.Callable[[], None]) -> None
+def _close_gaps(params, ledger, account, policy):
+    # type: (dict[str, t.Any], Ledger, Account, Policy) -> None
     """Backfill the work of each open gap, oldest first, and record it as dealt with."""
     outages = ledger.recorded_outages()
-
-    def checkpoint():
-        # type: () -> None
-        require_module()
-        if ledger.recorded_outages() != outages:
-            raise FleetError("A rollback or a cleanup has ended the backfill")
-
-    policy = Policy(params["enabled"], params["limit"], checkpoint=checkpoint)
     is_v2 = bool(params["bolt_path"])
     connection = dict(params, timeout=REQUEST_LIFETIME, is_backfill=True)
     server = TaskServer(connection) if is_v2 else node_client.Api(connection)  # type: t.Any
@@ -121,11 +135,26 @@ def _close_gaps(params, ledger, account, require_module):
             jobs = task_jobs(server, gap, policy, account)
         else:
             jobs = query_jobs(server, account)
+            if params["conversion"] and gap is gaps[-1]:
+                _credit_tasks(jobs, os.path.dirname(os_path(params["conversion"])), gap)
         Backfill(jobs, gap, policy, Losses(server, params, gap.outages[0]), account).run()
-        checkpoint()
+        policy.checkpoint()
         ledger.close(gap)
     if is_v2:
         account.has_failures = any(task.last_run_failed for task in server.tasks())
+
+
+def _credit_tasks(jobs, backup_dir, gap):
+    # type: (list[Job], str, Gap) -> None
+    """After the rollback of a conversion, leave out the runs that the translated tasks have done."""
+    record = Replacements(backup_dir)
+    if not record.is_finished:
+        return
+    # A task that waited for its offset at the stop has not run.
+    offsets = {task["query"]: task["offset"] for task in record.tasks}
+    for job in jobs:
+        if job.name in offsets:
+            job.replaced_until = gap.outages[-1].stopped - offsets[job.name] - SCHEDULER_LAG
 
 
 def _start_time(server, policy):

@@ -18,6 +18,7 @@ import calendar
 import collections
 import contextlib
 import itertools
+import math
 import os
 import re
 import time
@@ -72,6 +73,7 @@ class ContinuousQuery(Job):
     """A continuous query: when the server executes it, and with which statement. Times are in seconds.
 
     text: the definition as SHOW CONTINUOUS QUERIES prints it. Raises FleetError if it is not understood.
+    Its parts are selection (up to INTO), source_texts, condition (without times) and tail (from GROUP BY).
     """
 
     def __init__(self, api, name, database, text):
@@ -92,54 +94,55 @@ class ContinuousQuery(Job):
             raise FleetError("its interval is not understood")
         interval_text, offset_text = interval.groups()
         self.interval = duration(interval_text)
-        self._shift = duration(offset_text or "0s")
         # RESAMPLE EVERY is the time between two executions, and RESAMPLE FOR the time that each one reads.
-        self._every = duration(definition.group("every") or interval_text)
+        self.every = duration(definition.group("every") or interval_text)
         if definition.group("span"):
-            self._span = duration(definition.group("span"))
+            self.span = duration(definition.group("span"))
         else:
-            self._span = max(self.interval, self._every)
+            self.span = max(self.interval, self.every)
         if self.interval < 1:
             raise FleetError("its interval is shorter than a second")
-        self._zone = _time_zone(select)
+        # The server takes the remainder, which has the sign of the offset (GroupByOffset in influxql).
+        self.shift = int(math.fmod(duration(offset_text or "0s"), self.interval))
+        self.zone = _time_zone(select)
 
         where = _outer_keyword(masked, " WHERE ")
         if where:
             condition_start = where + len(" WHERE ")
             head = select[:where]
-            self._condition = _without_time(select[condition_start:group_by], masked[condition_start:group_by])
+            self.condition = _without_time(select[condition_start:group_by], masked[condition_start:group_by])
         else:
             head = select[:group_by]
-            self._condition = u""
-        self._tail = select[group_by:]
+            self.condition = u""
+        self.tail = select[group_by:]
 
         into = INTO.search(masked)
         if not into:
             raise FleetError("its INTO clause is not understood")
-        self._select = select[: into.start()]
+        self.selection = select[: into.start()]
         self._into = select[into.start() : into.end()]
         self._has_fill = " fill(" in masked[group_by:]
         self.sources, self.targets = _places(select, into)
-        self._target = _place(select, into)
+        self.target = _place(select, into)
         matches = PLACE.finditer(masked, into.end(), len(head))
-        self._source_texts = [select[match.start() : match.end()] for match in matches]
+        self.source_texts = [select[match.start() : match.end()] for match in matches]
         self._has_subquery = "(SELECT " in masked
         self._usage = measurements.Usage(
-            selection=head if self._has_subquery else self._select,
-            condition=self._condition,
+            selection=head if self._has_subquery else self.selection,
+            condition=self.condition,
             has_wildcard=bool(WILDCARD.search(head)),
             functions=set(re.findall(r"(\w+)\(", masked[: into.start()])) - set(ARITHMETIC),
             fills=self._has_fill and " fill(none)" not in masked[group_by:],
         )
         self._found = []  # type: list[measurements.Measurement]
-        self.obstacle = _obstacle(masked, has_overlap=self._span > max(self._every, self.interval))
+        self.obstacle = _obstacle(masked, has_overlap=self.span > max(self.every, self.interval))
 
     def times(self, first, last):
         # type: (float, float) -> list[int]
         """Return the times in a period at which the server computes an interval for the last time."""
         times = []
-        with _local_time(self._zone):
-            moment = self._floor(int(first), self._every)
+        with _local_time(self.zone):
+            moment = self._floor(int(first), self.every)
             while moment <= last:
                 following = self._next_execution(moment)
                 own_range = self._range(moment)
@@ -152,8 +155,8 @@ class ContinuousQuery(Job):
 
     def may_run(self, first, last):
         # type: (float, float) -> bool
-        with _local_time(self._zone):
-            return self._floor(int(last), self._every) >= first
+        with _local_time(self.zone):
+            return self._floor(int(last), self.every) >= first
 
     def recomputed_range(self, first, last):
         # type: (int, int) -> t.Optional[TimeRange]
@@ -162,16 +165,36 @@ class ContinuousQuery(Job):
 
     def time_range(self, moment):
         # type: (int) -> TimeRange
-        with _local_time(self._zone):
+        with _local_time(self.zone):
             start, end = self._range(moment)
             following = self._range(self._next_execution(moment))
         return TimeRange(start, min(end, following.start))
 
+    def last_execution(self, moment):
+        # type: (float) -> int
+        """Return the time of the latest execution up to a time."""
+        with _local_time(self.zone):
+            return self._floor(int(moment), self.every)
+
+    def executed_range(self, moment):
+        # type: (int) -> TimeRange
+        """Return all intervals that an execution computes, including those that the next one computes again."""
+        with _local_time(self.zone):
+            return self._range(moment)
+
+    def statement_into(self, database, moment):
+        # type: (str, int) -> str
+        """Return the whole statement of an execution, with the default policy of another database as its target."""
+        measurement = quote(self.target.measurements[0]) if self.target.measurements else u":MEASUREMENT"
+        into = u" INTO {0}.{1}".format(quote(database, u"autogen"), measurement)
+        where = _where(self.executed_range(moment), self.condition)
+        return self.selection + into + u" FROM " + u", ".join(self.source_texts) + where + self.tail
+
     def may_have_input(self, moment):
         # type: (int) -> bool
-        with _local_time(self._zone):
+        with _local_time(self.zone):
             period = self._range(moment)
-        where = _where(period, u"" if self._has_subquery else self._condition)
+        where = _where(period, u"" if self._has_subquery else self.condition)
         for each in self._measurements():
             if self._api.query(_select(each.fields, each.source) + where + u" LIMIT 1", self._database):
                 return True
@@ -187,13 +210,13 @@ class ContinuousQuery(Job):
 
     def _preview(self, moment, sources):
         # type: (int, list[str]) -> dict[Key, t.Any]
-        tail = self._tail
+        tail = self.tail
         if not self._has_fill:
             # INTO implies it (query/iterator.go). Otherwise count() would return 0 for an empty interval.
             zone = ZONE.search(tail)
             position = zone.start() if zone else len(tail)
             tail = tail[:position] + u" fill(none)" + tail[position:]
-        return self._collect(self._statements(self._select, sources, moment, tail))
+        return self._collect(self._statements(self.selection, sources, moment, tail))
 
     def stored(self, moment, keys):
         # type: (int, set[Key]) -> dict[Key, t.Any]
@@ -203,18 +226,18 @@ class ContinuousQuery(Job):
         where = _where(self.time_range(moment))
         statements = []
         for name, fields in fields_by_name.items():
-            target = quote(self._target.database, self._target.policy, name)
+            target = quote(self.target.database, self.target.policy, name)
             statements.append(_select(fields, target) + where + u" GROUP BY *")
         return self._collect(statements)
 
     def execute(self, moment):
         # type: (int) -> None
-        for statement in self._statements(self._select + self._into, self.parts(), moment, self._tail):
+        for statement in self._statements(self.selection + self._into, self.parts(), moment, self.tail):
             self._api.query(statement, self._database)
 
     def has_one_measurement(self):
         # type: () -> bool
-        return len(self._source_texts) == 1 and bool(self.sources[0].measurements)
+        return len(self.source_texts) == 1 and bool(self.sources[0].measurements)
 
     def fields(self):
         # type: () -> set[str]
@@ -225,19 +248,19 @@ class ContinuousQuery(Job):
         # type: (bool) -> list[str]
         """Return each measurement as a source, as measurements.parts() does."""
         if self.has_one_measurement():
-            return self._source_texts
+            return self.source_texts
         return measurements.parts(self._measurements(), self._usage, keeps_types)
 
     def _measurements(self):
         # type: () -> list[measurements.Measurement]
         if not self._found:
-            self._found = measurements.find(self._api, list(zip(self._source_texts, self.sources)), self._usage)
+            self._found = measurements.find(self._api, list(zip(self.source_texts, self.sources)), self._usage)
         return self._found
 
     def _statements(self, head, sources, moment, tail):
         # type: (str, list[str], int, str) -> list[str]
         """Return the statements of a run, one for each measurement."""
-        where = _where(self.time_range(moment), self._condition)
+        where = _where(self.time_range(moment), self.condition)
         return [head + u" FROM " + source + where + tail for source in sources]
 
     def _collect(self, statements):
@@ -247,9 +270,9 @@ class ContinuousQuery(Job):
     def _values(self, statement):
         # type: (str) -> t.Iterator[tuple[Key, t.Any]]
         """Yield the values that a SELECT returns, under the keys that they have in the target."""
-        bucket = (self._target.database, self._target.policy)
+        bucket = (self.target.database, self.target.policy)
         for series in self._api.series(statement, self._database):
-            [measurement] = self._target.measurements or [to_native(series["name"])]
+            [measurement] = self.target.measurements or [to_native(series["name"])]
             all_tags = series.get("tags") or {}
             tags = tuple(sorted((name, text) for name, text in all_tags.items() if text))
             for row in series["values"]:
@@ -262,27 +285,27 @@ class ContinuousQuery(Job):
     def _next_execution(self, moment):
         # type: (int) -> int
         # A day has 23 to 25 hours, so round down from the middle of the next step.
-        following = self._floor(moment + self._every + self._every // 2, self._every)
+        following = self._floor(moment + self.every + self.every // 2, self.every)
         return max(following, moment + 1)
 
     def _range(self, moment):
         # type: (int) -> TimeRange
         """Return the whole intervals that the server reads in the execution at a time."""
-        start = self._floor(moment + self.interval - self._span - 1, self.interval)
-        end = self._floor(moment + self.interval - min(self._every, self.interval), self.interval)
+        start = self._floor(moment + self.interval - self.span - 1, self.interval)
+        end = self._floor(moment + self.interval - min(self.every, self.interval), self.interval)
         return TimeRange(start, end)
 
     def _floor(self, moment, step):
         # type: (int, int) -> int
         """Return the last multiple of a step on the local clock, shifted by the query's offset."""
-        shifted = moment - self._shift
+        shifted = moment - self.shift
         zone_offset = _zone_offset(shifted)
         floor = shifted - (shifted + zone_offset) % step
         # Daylight saving time may have begun or ended between the two times.
         clock_change = zone_offset - _zone_offset(floor)
         if abs(clock_change) < step:
             floor += clock_change
-        return floor + self._shift
+        return floor + self.shift
 
 
 def _select(fields, source):
@@ -358,18 +381,19 @@ def _pattern(measurement):
 def _place(select, match):
     # type: (str, t.Any) -> Place
     """Return the place that PLACE has matched in a statement's masked copy."""
-    database = _unquoted(_original(select, match, "database"))
-    policy = _unquoted(_original(select, match, "policy"))
+    database = unquoted(_original(select, match, "database"))
+    policy = unquoted(_original(select, match, "policy"))
     measurement = _original(select, match, "measurement")
     if measurement.startswith(("/", ":")):  # a regular expression, or :MEASUREMENT
         return Place(database, policy, (), _pattern(measurement))
-    return Place(database, policy, (_unquoted(measurement),), "")
+    return Place(database, policy, (unquoted(measurement),), "")
 
 
-def _unquoted(identifier):
+def unquoted(identifier):
     # type: (str) -> str
-    if identifier.startswith('"'):
-        identifier = re.sub(r"\\(.)", r"\1", identifier[1:-1])
+    """Return the text of a name or a string, as the server has printed it."""
+    if identifier.startswith(('"', "'")):
+        identifier = re.sub(r"\\(.)", lambda escape: escape.group(1).replace("n", "\n"), identifier[1:-1])
     return to_native(identifier)
 
 

@@ -45,6 +45,8 @@ class Job(object):
         self.obstacle = "its definition is not understood"
         """Why the definition permits no backfill. Such a job is never previewed or executed."""
         self.fills_own_gaps = False
+        self.replaced_until = 0.0
+        """Until this time, a task of 2.x has done the work of this continuous query."""
         self.resumed = 0
         """The run that the server is executing again, if any."""
         self.outcomes = {}  # type: dict[int, bool]

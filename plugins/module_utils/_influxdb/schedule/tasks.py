@@ -214,6 +214,14 @@ class TaskServer(Api2):
             raise FleetError("The server's response names no run")
         return str(run["id"])
 
+    def create(self, organization, script, description):
+        # type: (str, str, str) -> int
+        """Create a task that the token's user owns. Return the time after which the server schedules its runs."""
+        task = self._post("/api/v2/tasks", {"orgID": organization, "flux": script, "description": description})
+        if not task.get("createdAt"):
+            raise FleetError("The server's response names no task")
+        return int(_seconds(task["createdAt"]))
+
     def set_up(self, buckets):
         # type: (set[str]) -> str
         """Give an empty test server this client's token and some buckets. Return the id of its organization."""
@@ -225,12 +233,16 @@ class TaskServer(Api2):
             self._send("POST", "/api/v2/buckets", {"orgID": organization, "name": name})
         return organization
 
+    def syntax_tree(self, text):
+        # type: (str) -> t.Any
+        """Have the server parse a script, without running it."""
+        return self._post("/api/v2/query/ast", {"query": text}).get("ast")
+
     def script(self, task):
         # type: (Task) -> Script
         """Have the server parse a task's script."""
-        tree = self._post("/api/v2/query/ast", {"query": task.flux})
         try:
-            return Script(tree["ast"])
+            return Script(self.syntax_tree(task.flux))
         except (LookupError, TypeError):
             raise FleetError("The server's response is not a syntax tree")
 

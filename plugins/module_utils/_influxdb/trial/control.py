@@ -32,7 +32,7 @@ from ..snapshot import snapshot
 from ..verify import catalog, job
 from . import resources
 from .following import follow
-from .statements import validate
+from .statements import is_flux, validate
 from .workspace import Workspace, wait_for_exit
 
 SETUP = {name: spec for name, spec in CONVERSION_OPTIONS.items() if name in ("org", "username", "password")}
@@ -63,6 +63,7 @@ ARGUMENTS = {
     "backup": {"type": "path"},
     "earlier_bolt": {"type": "path"},
     "conversion": {"type": "dict", "options": SETUP},
+    "tasks": {"type": "list", "elements": "dict", "default": []},
 }  # type: dict[str, dict[str, t.Any]]
 ARGUMENTS.update(rehearsal.SERVER_ARGUMENTS)
 ARGUMENTS.update(
@@ -101,7 +102,11 @@ def trial(params, check_mode):
 def _plan(params, workspace):
     # type: (dict[str, t.Any], Workspace) -> dict[str, t.Any]
     """Return the memory and disk space of a trial. Raises FleetError if none can run."""
-    validate(params["queries"])
+    validate(params["queries"], allows_flux=bool(params["bolt_path"]))
+    if any(is_flux(entry) for entry in params["queries"]):
+        from .queries import require_reading_flux  # other calls do not compile it
+
+        require_reading_flux(params)
     dirs = snapshot.directories(params)
     if not catalog.exists(dirs):
         raise FleetError(

@@ -22,17 +22,21 @@ import collections
 import contextlib
 import itertools
 import json
+import math
 import re
 from numbers import Number
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ... import _annotations as t  # noqa: F401
+from ..._errors import FleetError, problem_of
 from ..._host.job import monotonic
 from ..api.query import TimedOut
 from ..api.timestamps import BILLION
+from ..schedule.tasks import TaskServer
+from .flux_guard import require_read_only
 from .spool import Spool
-from .statements import closed
+from .statements import closed, entry_label, is_flux
 
 LATENESS = 15
 """Seconds before the trial at which the time range ends, because clients buffer their points."""
@@ -60,6 +64,8 @@ shown: the beginning of its text.
 """
 Query = collections.namedtuple("Query", ["name", "text", "database", "seconds"])
 """seconds: how long it may take."""
+FluxQuery = collections.namedtuple("FluxQuery", ["name", "text", "organization", "now", "seconds"])
+"""organization: its name, or "" for that of the token. now: the time of now(), in nanoseconds."""
 
 
 class Reading(object):
@@ -81,8 +87,46 @@ def read(api, query):
     # type: (t.Any, Query) -> Reading
     """Run a query on a clone. Raises FleetError."""
     begun = monotonic()
+    return _reading(_rows(api.series(query.text, query.database)), query, begun)
+
+
+def read_flux(server, query):
+    # type: (TaskServer, FluxQuery) -> Reading
+    """Run a query on a clone of 2.x, if that version's own parser shows that it only reads. Raises FleetError."""
+    require_read_only(server.syntax_tree(query.text))
+    organization = server.own_organization()
+    if query.organization:
+        ids = [key for key, each in server.organizations().items() if query.organization in each.names]
+        if not ids:
+            raise FleetError("there is no organization " + query.organization)
+        organization = ids[0]
+    begun = monotonic()
+    rows = server.typed_flux_rows(organization, query.text, query.now)
+    return _reading((_flux_row(row, types) for row, types in rows), query, begun)
+
+
+def _flux_row(row, types):
+    # type: (dict[str, str], dict[str, str]) -> Row
+    """Return the comparable form of a row. The numbers of the tables are left out, because their order is not defined."""
+    cells = {}  # type: dict[str, t.Any]
+    for name, text in row.items():
+        is_float = text and types.get(name) == "double"
+        if is_float and not math.isnan(float(text)) and not math.isinf(float(text)):
+            cells[name] = float(text)
+        elif text:
+            cells[name] = text
+    series = u" ".join(
+        cells.pop(name) for name in ("_measurement", "_field") if types.get(name) == "string" and row[name]
+    )
+    # The bounds are compared too, but would fill a message.
+    bounds = tuple(cells.pop(name, None) for name in ("_start", "_stop"))
+    return _row(series, (frozenset(types.items()), bounds), cells)
+
+
+def _reading(all_rows, query, begun):
+    # type: (t.Iterable[Row], t.Any, float) -> Reading
     rows = []
-    for row in itertools.islice(_rows(api.series(query.text, query.database)), MAX_ROWS):
+    for row in itertools.islice(all_rows, MAX_ROWS):
         rows.append(row)
         if monotonic() - begun > query.seconds:
             raise TimedOut(query.seconds)
@@ -130,7 +174,7 @@ def _rounded_text(value):
     return "{0:.10g}".format(value) if isinstance(value, float) else json.dumps(value)
 
 
-def _is_close(left, right):
+def is_close(left, right):
     # type: (t.Any, t.Any) -> bool
     """Return whether two numbers are equal, but for the last digits of a float.
 
@@ -150,7 +194,7 @@ def unmatched(left, right):
     rights = collections.deque(right)
     while lefts and rights:
         # Rows with the same "exact" have their numbers in the same columns.
-        if lefts[0].exact == rights[0].exact and all(map(_is_close, lefts[0].numbers, rights[0].numbers)):
+        if lefts[0].exact == rights[0].exact and all(map(is_close, lefts[0].numbers, rights[0].numbers)):
             lefts.popleft()
             rights.popleft()
         elif lefts[0] < rights[0]:
@@ -161,17 +205,41 @@ def unmatched(left, right):
 
 
 def of_operator(entries, now, seconds):
-    # type: (list[dict[str, t.Any]], float, float) -> list[Query]
+    # type: (list[dict[str, t.Any]], float, float) -> list[t.Any]
     """Return the queries for the module's option, with time ranges that end shortly before now."""
     end = int(now - LATENESS) * BILLION
-    queries = []
+    queries = []  # type: list[t.Any]
     for entry in entries:
         name = entry.get("name")
         if not name:
             one_line = u" ".join(to_text(entry["query"]).split())
             name = one_line[:SHOWN]
-        queries.append(Query(to_native(name), closed(entry["query"], end), to_text(entry["database"]), seconds))
+        if is_flux(entry):
+            organization = to_native(entry.get("org") or "")
+            queries.append(FluxQuery(to_native(name), to_text(entry["query"]), organization, end, seconds))
+        else:
+            queries.append(Query(to_native(name), closed(entry["query"], end), to_text(entry["database"]), seconds))
     return queries
+
+
+def require_reading_flux(params):
+    # type: (dict[str, t.Any]) -> None
+    """Raise FleetError if the live server's parser shows that a Flux query of the operator could write or send."""
+    problems = []
+    for number, entry in enumerate(params["queries"], 1):
+        if not is_flux(entry):
+            continue
+        server = TaskServer(params)
+        try:
+            require_read_only(server.syntax_tree(to_text(entry["query"])))
+        except FleetError as error:
+            if error.facts.get("reason") == "unreachable":
+                raise
+            is_refused = error.facts.get("reason") == "query"
+            problem = problem_of(error) if is_refused else "is not valid Flux: " + problem_of(error)
+            problems.append("{0} {1}".format(entry_label(number, entry), problem))
+    if problems:
+        raise FleetError(". ".join(problems), reason="query")
 
 
 class Comparison(object):

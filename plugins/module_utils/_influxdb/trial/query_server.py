@@ -15,9 +15,10 @@ from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
 from ..._host.job import monotonic
 from ..api.query import TimedOut
+from ..schedule.tasks import TaskServer
 from ..server.rehearsal import Exited
 from ..v2.api2 import connect
-from .queries import Query, Reading, read  # noqa: F401 (read by type comments)
+from .queries import FluxQuery, Reading, read, read_flux
 
 CRASH_SECONDS = 1
 """How long a server that has stopped responding may take to exit."""
@@ -40,7 +41,7 @@ class QueryServer(object):
         self.start_error = ""
 
     def read(self, query):
-        # type: (Query) -> Reading
+        # type: (t.Any) -> Reading
         """Return the rows of a query, or why there are none."""
         self.open()
         if self.start_error:
@@ -48,9 +49,22 @@ class QueryServer(object):
 
         begun = monotonic()
         try:
+            if isinstance(query, FluxQuery):
+                return read_flux(TaskServer(dict(self._options, timeout=query.seconds)), query)
             return read(self.client(query.seconds), query)
         except FleetError as error:
             return self._failed(error, monotonic() - begun)
+
+    def attempt(self, action, seconds, *arguments):
+        # type: (t.Callable[..., t.Any], float, *t.Any) -> t.Any
+        """Return action(options, *arguments), whose options reach the server. Raises FleetError with only the cause."""
+        self.open()
+        if self.start_error:
+            raise FleetError(self.start_error)
+        try:
+            return action(dict(self._options, timeout=seconds), *arguments)
+        except FleetError as error:
+            raise FleetError(self._failed(error, 0).error)
 
     def client(self, seconds):
         # type: (float) -> t.Any

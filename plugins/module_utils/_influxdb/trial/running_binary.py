@@ -34,8 +34,10 @@ def _copy(params, directory):
     source = _path(params)
     if not os.path.isfile(source):  # only the queries need it, and their server's start reports that
         return source
-    resources.require_space({directory: os.path.getsize(source)})
     copy = os.path.join(directory, "running", PROCESS_NAME)
+    if os.path.isfile(copy):  # from an earlier part of this trial
+        return copy
+    resources.require_space({directory: os.path.getsize(source)})
     os.mkdir(os.path.dirname(copy))
     os.chmod(os.path.dirname(copy), 0o755)
     with open(source, "rb") as stream:

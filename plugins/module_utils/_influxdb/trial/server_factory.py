@@ -46,9 +46,11 @@ class ServerFactory(object):
 
     def freeze(self, unneeded):
         # type: (set[str]) -> None
-        """Take one snapshot, without some shards, from which all further clones are made."""
+        """Take a snapshot of the live files, without some shards, from which all further clones are made."""
         remove_entry(self._home)
         directory = os.path.join(self._storage, "frozen")
+        remove_entry(directory)
+        self._source = self._live_dirs
         make_dir(directory)
         frozen = {part: os.path.join(directory, part) for part in self._live_dirs}
         self._clone(frozen, self._running_params, unneeded)

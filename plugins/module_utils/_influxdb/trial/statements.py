@@ -43,39 +43,53 @@ INCOMPLETE = {
 UNITS = {"NS": 1, "U": 10**3, "MS": 10**6, "S": BILLION, "M": 60 * BILLION, "H": 3600 * BILLION}
 UNITS.update(D=24 * UNITS["H"], W=7 * 24 * UNITS["H"])
 INTERVAL = re.compile(r"TIME\((\d+)(NS|MS|[USMHDW])")
-KEYS = ("database", "query", "name")
+KEYS = ("database", "query", "name", "org")
 SHAPE = "must be a dictionary with database, query and optionally name"
+FLUX_NEEDS_V2 = "is neither SELECT nor SHOW, and Flux runs only between two versions of 2.x"
 
 Token = collections.namedtuple("Token", ["word", "text"])
 """word: in capitals and without blanks. text: as it is sent, with one blank before it if it had any."""
 
 
-def validate(queries):
-    # type: (t.Any) -> None
-    """Raise FleetError unless each item has a database and a query that cannot write."""
+def is_flux(entry):
+    # type: (dict[str, t.Any]) -> bool
+    """Return whether an item of the trial queries is meant as Flux. Whether it only reads is up to flux_guard.py."""
+    tokens = _tokens(entry["query"])
+    if not tokens or tokens[0].word in ("SELECT", "SHOW"):
+        return False
+    return not entry.get("database") or u"|>" in to_text(entry["query"])
+
+
+def validate(queries, allows_flux=False):
+    # type: (t.Any, bool) -> None
+    """Raise FleetError unless each item has a database and a query that cannot write, or is Flux where that runs."""
     if not isinstance(queries, list):
         raise FleetError("The trial queries are not a list. Each " + SHAPE)
     problems = []
     for number, entry in enumerate(queries, 1):
-        problem = _entry_problem(entry)
+        problem = _entry_problem(entry, allows_flux)
         if problem:
-            problems.append("{0} {1}".format(_entry_label(number, entry), problem))
+            problems.append("{0} {1}".format(entry_label(number, entry), problem))
     if problems:
         raise FleetError(". ".join(problems))
 
 
-def _entry_problem(entry):
-    # type: (t.Any) -> str
+def _entry_problem(entry, allows_flux):
+    # type: (t.Any, bool) -> str
     """Return what is wrong with an item of the trial queries, or ""."""
     if not isinstance(entry, dict):
         return SHAPE
     has_unknown_keys = not set(entry) <= set(KEYS)
-    if not entry.get("database") or not entry.get("query") or has_unknown_keys:
+    if not entry.get("query") or has_unknown_keys:
+        return SHAPE
+    if is_flux(entry):
+        return "" if allows_flux else FLUX_NEEDS_V2
+    if not entry.get("database") or "org" in entry:
         return SHAPE
     return _hazard(_tokens(entry["query"]))
 
 
-def _entry_label(number, entry):
+def entry_label(number, entry):
     # type: (int, t.Any) -> str
     """Return how a message refers to an item. Its text is not quoted: a refused one may hold a password."""
     if isinstance(entry, dict) and entry.get("name"):

@@ -23,6 +23,8 @@ import signal
 import subprocess
 import time
 
+from ansible.module_utils.common.text.converters import to_native
+
 from ... import _annotations as t  # noqa: F401
 from ..._errors import abridged
 from ..._host import lock as node_lock
@@ -165,6 +167,7 @@ class Supervisor(object):
         is_complete = "comparison" in reported and not any(reported["pending_queries"].values())
         if not problem and not is_complete:
             problem = "The trial ended unexpectedly: {0}.".format(self._last_error())
+        cause = abridged(problem or "The trial ended unexpectedly: {0}.".format(self._last_error())).rstrip(".")
         unanswered = Outcome()
         if "comparison" in reported:  # whatever has ended the worker, only its pending queries are lost
             queries.give_up(reported["pending_queries"], abridged(problem), unanswered)
@@ -175,6 +178,7 @@ class Supervisor(object):
             self._plan,
             problem=problem,
             queries=reported.get("queries", []),
+            tasks=reported.get("tasks", []) + _undecided_tasks(self._params["tasks"], reported, cause),
             findings=reported.get("findings", []) + unanswered.findings,
             passed=reported.get("passed", []),
             reason=reason,
@@ -200,6 +204,13 @@ class Supervisor(object):
         if len(lines) > 1 and lines[-1]:
             return lines[-1]
         return "its worker was killed"
+
+
+def _undecided_tasks(tasks, reported, cause):
+    # type: (list[dict[str, t.Any]], dict[str, t.Any], str) -> list[dict[str, str]]
+    """Return a result for each task that the worker has not reached."""
+    decided = {result["query"] for result in reported.get("tasks", [])}
+    return [{"query": task["query"], "reason": cause} for task in tasks if to_native(task["query"]) not in decided]
 
 
 def _has_exited(child_pid):

@@ -7,8 +7,8 @@
 The first round checks the start within the service's limits, the data, the syntax of queries and the logins. If its
 server leaves shards unopened, or exits without having reached a limit, the round is repeated once before that counts.
 Later rounds, each on a fresh clone, compare only the data that is still in question (served.py). The subscriptions of
-1.x follow on an empty server, and users' queries on clones for both versions (queries.py). The live server and its
-files are only read.
+1.x follow on an empty server, and users' queries on clones for both versions (queries.py). So do the tasks of a
+conversion (translations.py). The live server and its files are only read.
 
 The worker reports through the workspace's status file, which ends with a comparison or a problem. The comparison is
 there before the queries begin, so that it outlasts whatever happens to them. The worker does not clean up after itself:
@@ -52,6 +52,7 @@ from .server import Server  # noqa: F401 (read by type comments)
 from .server_factory import Prepared, ServerFactory, options_of  # noqa: F401 (read by type comments)
 from .shards_to_count import Caches
 from .subscriptions import Subscriptions
+from .translations import Translations
 from .value_counts import listed_shards
 
 PROCESS_NAME = "trial-influxd"
@@ -128,6 +129,8 @@ class Worker(object):
         # These are written together with the findings, without which they would be a pass.
         self._status.update(served=record, comparison=comparison)
         self._check_queries(binary)
+        if self._params["tasks"]:
+            self._verify_tasks(binary)
 
     def _read_service_limits(self):
         # type: () -> None
@@ -144,7 +147,7 @@ class Worker(object):
         """Compare the data, and exercise the server's other work."""
         served = Served(self._live, self._dirs, self._params, self._workspace.storage)
         self._read_live(served, "reading the live server")
-        if not self._is_v2:  # 2.x has no continuous queries. The preflight of a conversion names them.
+        if not self._is_v2:  # 2.x has no continuous queries. A conversion has tasks in their place.
             self._continuous = ContinuousQueries(self._live, time.time(), self._params["timeout"] * CONTINUOUS_FACTOR)
         users = logins.for_server(self._live, self._params)
 
@@ -288,6 +291,17 @@ class Worker(object):
 
         report()
         queries.compare(of_operator + of_continuous, running, new, self._workspace.storage, report)
+
+    def _verify_tasks(self, binary):
+        # type: (str) -> None
+        """Compare the translated tasks with their continuous queries. They write, so they get clones of their own."""
+        translations = Translations(self._params["tasks"], time.time(), self._params["timeout"] * TIMEOUT_FACTOR)
+        self._report(phase="tasks", pid=None, is_expendable=True)
+        self._factory.freeze(translations.unneeded(listed_shards(self._live)))
+        with running_binary.copied(self._params, self._workspace.storage) as old_binary:
+            running = QueryServer(lambda: self._factory.running_version(old_binary), self._serve, self._live.version)
+            new = QueryServer(lambda: self._factory.new_version(binary).server, self._serve)
+            translations.verify(running, new, lambda: self._report(tasks=translations.results))
 
     def _shards_without_queries(self):
         # type: () -> set[str]

@@ -113,9 +113,23 @@ class Api2(Api):
     def flux_rows(self, organization_id, script):
         # type: (str, str) -> t.Iterator[dict[str, str]]
         """Stream the rows of a Flux query. Discarding the iterator closes the connection, which ends the query."""
-        body = to_bytes(json.dumps({"query": script, "dialect": {"annotations": []}}))
+        return flux.rows_of(self._flux(organization_id, {"query": script, "dialect": {"annotations": []}}))
+
+    def typed_flux_rows(self, organization_id, script, now):
+        # type: (str, str, int) -> t.Iterator[tuple[dict[str, str], dict[str, str]]]
+        """Like flux_rows(), with the types of each row's columns. now: the time of now(), in nanoseconds."""
+        request = {"query": script, "now": format_time(now), "dialect": {"annotations": ["datatype"]}}
+        return flux.typed_rows_of(self._flux(organization_id, request))
+
+    def _flux(self, organization_id, request):
+        # type: (str, dict[str, t.Any]) -> t.Iterator[bytes]
         path = "/api/v2/query?orgID=" + to_native(organization_id)
-        return flux.rows_of(self._request("POST", path, body, "application/json"))
+        return self._request("POST", path, to_bytes(json.dumps(request)), "application/json")
+
+    def own_organization(self):
+        # type: () -> str
+        """Return the id of the token's organization, or ""."""
+        return str(self._own_authorization().get("orgID", ""))
 
     def stored_buckets(self):
         # type: () -> dict[str, dict[str, t.Any]]
@@ -205,7 +219,7 @@ class Api2(Api):
     def _read_mappings(self):
         # type: () -> dict[str, tuple[str, str]]
         """Return by bucket the first unambiguous mapping in the token's organization, and remember all such names."""
-        organization_id = self._own_authorization().get("orgID")
+        organization_id = self.own_organization()
         if not organization_id:
             return {}
         mappings = []

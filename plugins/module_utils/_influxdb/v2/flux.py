@@ -34,20 +34,32 @@ def literal(text):
 def rows_of(pieces):
     # type: (t.Iterable[bytes]) -> t.Iterator[dict[str, str]]
     """Yield the rows of a response without annotations, as they arrive. Raises QueryFailed for any other response."""
+    return (row for row, _types in typed_rows_of(pieces))
+
+
+def typed_rows_of(pieces):
+    # type: (t.Iterable[bytes]) -> t.Iterator[tuple[dict[str, str], dict[str, str]]]
+    """Like rows_of(), with each row's types by column if the response has the annotation datatype."""
     csv.field_size_limit(MAX_CELL)  # the default is less than a string field can hold
     leading = len(TABLE_HEADER)
     header = []  # type: list[str]
+    annotation = []  # type: list[str]
+    types = {}  # type: dict[str, str]
     try:
         for record in csv.reader(_lines(pieces)):
             cells = [to_text(cell) for cell in record]
             if not cells:  # a table with other columns may follow
                 header = []
+            elif cells[0] == "#datatype":
+                header = []
+                annotation = cells
             elif header[:leading] == TABLE_HEADER and len(cells) == len(header):
-                yield dict(zip(header[leading:], cells[leading:]))
+                yield dict(zip(header[leading:], cells[leading:])), types
             elif header[-2:] == ERROR_HEADER:
                 raise QueryFailed(u" ".join(cells).strip(), QUERY)
             elif cells[:leading] == TABLE_HEADER or cells[-2:] == ERROR_HEADER:
                 header = cells
+                types = dict(zip(header[leading:], annotation[leading:]))
             else:
                 raise QueryFailed("the response is not a table", QUERY)
     except csv.Error as error:

@@ -192,6 +192,11 @@ class InfluxDB(InfluxServer):
         return {"service": self.service, "program": self.binary, "config": self.node["config_path"]}
 
     @property
+    def runs_flux(self) -> bool:
+        """Whether both versions of a trial take Flux."""
+        return False
+
+    @property
     def trial_options(self) -> Facts:
         """The options with which influxdb_trial treats its clone as the swap treats the node."""
         if self.fleet.direction != "rollback":

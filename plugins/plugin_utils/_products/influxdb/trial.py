@@ -33,7 +33,7 @@ from ..._toml import mask
 from ..._versions import parse, release, same
 from .node import has_raft
 from .records import InfluxNode
-from .trial_queries import describe_query, query_findings
+from .trial_queries import describe_query, input_error, query_findings
 from .verification import first_few
 
 FIGURES = (
@@ -248,6 +248,8 @@ def _without_trial(problem: str, reason: str | None, target: str, policy: str) -
     """Return the finding for a trial that failed or was left out. reason is the module's word for the problem."""
     if policy not in POLICIES:
         return finding("trial-skipped", "error", problem, f"set it to one of {', '.join(POLICIES)}")
+    if reason == "query":
+        return input_error(problem)
     is_left_out = reason in SHORTAGES or reason == "unsupported"
     if not is_left_out:
         message = f"The trial of {target} on a clone of the data failed: {problem}"

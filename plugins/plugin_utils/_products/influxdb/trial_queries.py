@@ -24,13 +24,18 @@ ID = "trial-queries"
 BLOCKING_RESULTS = ("differs", "fails", "invalid")
 
 
-def input_findings(queries: Any) -> list[Finding]:
+def input_findings(queries: Any, allows_flux: bool = False) -> list[Finding]:
     """Return an error if the value of influxdb_trial_queries is not valid."""
     try:
-        validate(queries)
+        validate(queries, allows_flux)
     except FleetError as error:
-        return [finding(ID, "error", str(error), "correct influxdb_trial_queries")]
+        return [input_error(str(error))]
     return []
+
+
+def input_error(problem: str) -> Finding:
+    """Return the error for queries that are not valid, or that could write."""
+    return finding(ID, "error", problem, "correct influxdb_trial_queries")
 
 
 def not_run(queries: Any) -> list[Finding]:

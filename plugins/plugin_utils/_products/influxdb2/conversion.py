@@ -5,8 +5,8 @@
 """Plans the paths and the configuration of 2.x for a server of 1.x, and names what it will no longer do.
 
 What prevents the conversion is an error: an incomplete setup, a customized service, or an unusable directory. What 2.x
-cannot continue is a blocker for the operator to accept: continuous queries, subscriptions, and settings without a
-counterpart. Inputs and anonymous access block here only if their clients could not be seen; the clients that were seen
+cannot continue is a blocker for the operator to accept: subscriptions, and settings without a counterpart.
+Inputs and anonymous access block here only if their clients could not be seen; the clients that were seen
 are judged by ../influxdb/clients.py.
 
 The stored hashes do not show which passwords are too short for 2.x, so that finding names every user who may have one.
@@ -197,14 +197,9 @@ def _continuous_queries(observation: Facts) -> list[str]:
 
 
 def service_findings(change_info: ChangeInfo) -> list[Finding]:
-    """Return a finding for each kind of client and work that 2.x does not serve."""
+    """Return the blocker for subscriptions. Continuous queries are judged in downsampling/findings.py."""
     observation = change_info["observation"]
     findings = []
-    if queries := _continuous_queries(observation):
-        message = f"2.x does not run continuous queries: {name_list(queries, NAMES_SHOWN)}"
-        remedy = "save the output of SHOW CONTINUOUS QUERIES, and create a Flux task for each after the upgrade"
-        findings.append(_blocker("continuous-queries", message, remedy, subjects=queries))
-
     if subscriptions := [job for job in observation["jobs"] if job.startswith("subscription")]:
         message = f"2.x has no subscriptions: {name_list(subscriptions, NAMES_SHOWN)}"
         remedy = "let the clients or Telegraf write to the subscribers too, or create a replication after the upgrade"

@@ -53,6 +53,8 @@ def of_upgrade(facts: Facts) -> Iterator[str]:
         staged_files = facts.get("influxdb2_staged_files") or ()
         yield f"Writes {', '.join([*staged_files, *data_paths])}"
     yield "Creates a directory node.json beside meta.db, which keeps 1.x from starting"
+    if (facts.get("influxdb2_translations") or {}).get("tasks"):
+        yield "Creates a task for each continuous query that the trial verifies, and backfills the runs in between"
     yield from if_rolled_back([CARRIES_BACK, RETIRES_V2, *_backfill_on_1x(facts)])
 
 

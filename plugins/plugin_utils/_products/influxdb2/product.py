@@ -12,11 +12,11 @@ from ..influxdb import full_backup
 from ..influxdb.kept_data import check_kept_data
 from ..influxdb.product import ready_probe
 from ..influxdb.start import start_needs
-from ..influxdb.steps import plain_restart, rollback, trial, upgrade
+from ..influxdb.steps import plain_restart, rollback, upgrade
 from . import footprint
 from .checks import failing_tasks_message
 from .scope import PACKAGE, InfluxDB2
-from .steps import change, detection, preflight, stage
+from .steps import change, detection, preflight, stage, tasks
 
 
 def health(node: Facts) -> Health:
@@ -46,7 +46,7 @@ PRODUCT = Product(
         preflight.preflight,
         stage.stage_packages,
         stage.stage_config,
-        trial.try_restart,
+        tasks.try_restart,
         change.back_up,
         change.swap,
         change.require_new_version,

@@ -9,7 +9,8 @@ from __future__ import annotations
 from typing import cast
 
 from ..._records import Facts, Result
-from ..._steps.scope import Fact, Setting, text
+from ..._records.influxdb import Translations
+from ..._steps.scope import Fact, Setting, flag, text
 from ..influxdb.scope import InfluxDB
 from .node import Node2
 
@@ -22,10 +23,12 @@ class InfluxDB2(InfluxDB):
     token = Setting(text)
     org = Setting(text)
     v2_dir = Setting(text)
+    translate_queries = Setting(flag)
 
     node = Fact(cast(Node2, {}), "influxdb2_node")
     servers = Fact[Result]({}, "influxdb2_servers")  # old and new: package, config_path and settings; announced
     staged_files = Fact[dict[str, str]]({}, "influxdb2_staged_files")  # the files to place: content by path
+    translations = Fact[Translations]({"tasks": [], "stopped": []}, "influxdb2_translations")
     lost = Fact[list[str]]([], "influxdb2_lost")  # the objects that a rollback loses
     lost_settings = Fact[list[str]]([], "influxdb2_lost_settings")  # those of 2.x that a rollback to 1.x drops
 
@@ -76,10 +79,14 @@ class InfluxDB2(InfluxDB):
         return f"{self.fleet.stage_dir}/config.toml"
 
     @property
+    def runs_flux(self) -> bool:
+        return self.is_v2
+
+    @property
     def trial_options(self) -> Facts:
         if self.fleet.direction == "rollback":
             excluded = self.data_check["baseline"]["damaged"] + self.lost
             return {"earlier_bolt": f"{self.fleet.backup_dir}/metadata/influxd.bolt", "exclude": excluded}
         if self.is_v2:
             return {}
-        return {"conversion": self.setup}
+        return {"conversion": self.setup, "tasks": self.translations["tasks"]}

@@ -10,6 +10,7 @@ from typing import Any
 
 from .....module_utils._errors import FleetError, error_in
 from .....module_utils._verdict import ACCEPT_PARTIAL
+from ...._records import Facts
 from ...._records.influxdb import CatchUp
 from ...._steps.modules import INFLUXDB_CATCH_UP
 from ..scope import InfluxDB
@@ -39,31 +40,45 @@ def catch_up(db: InfluxDB, **options: Any) -> CatchUp:
     Its failure does not fail the node. Return its result, or {} if the node is about to be rolled back.
     """
     fleet = db.fleet
-    would_roll_back = fleet.direction == "upgrade" and not fleet.failure and fleet.rollback == "auto"
-    if would_roll_back and fleet.swap and _service_differs(db):
+    if is_rollback_due(db):
         return {}  # the rollback backfills both stops
-    result = db.host.attempt(
-        INFLUXDB_CATCH_UP,
-        **db.local_options,
-        state_dir=fleet.state_dir,
-        data_dir=db.directories["data_dir"],
-        wal_dir=db.directories["wal_dir"],
-        has_stopped=bool(fleet.swap.get("downtime")),
-        enabled=db.catch_up,
-        delay=db.catch_up_delay,
-        limit=db.catch_up_limit,
-        **options,
-    )
+    has_stopped = bool(fleet.swap.get("downtime"))
+    result = db.host.attempt(INFLUXDB_CATCH_UP, **backfill_options(db), has_stopped=has_stopped, **options)
     if "missed" not in result:  # the module has failed
         missed = f"Any task or continuous query that was due during the restart: {error_in(result).problem}"
         result = {"made_up": [], "missed": [missed], "findings": []}
     fleet.findings += result["findings"]
-    earlier = fleet.scheduled_work
-    fleet.scheduled_work = {
-        "made_up": earlier.get("made_up", []) + result["made_up"],
-        "missed": earlier.get("missed", []) + result["missed"],
-    }
+    add_scheduled_work(db, result["made_up"], result["missed"])
     return result
+
+
+def backfill_options(db: InfluxDB) -> Facts:
+    """Return the options that the operations which backfill have in common."""
+    return {
+        **db.local_options,
+        "state_dir": db.fleet.state_dir,
+        "data_dir": db.directories["data_dir"],
+        "wal_dir": db.directories["wal_dir"],
+        "enabled": db.catch_up,
+        "delay": db.catch_up_delay,
+        "limit": db.catch_up_limit,
+    }
+
+
+def add_scheduled_work(db: InfluxDB, made_up: list[str], missed: list[str]) -> None:
+    """Add backfilled and missed runs to those that the node has for the report."""
+    earlier = db.fleet.scheduled_work
+    db.fleet.scheduled_work = {
+        "made_up": earlier.get("made_up", []) + made_up,
+        "missed": earlier.get("missed", []) + missed,
+    }
+
+
+def is_rollback_due(db: InfluxDB) -> bool:
+    """Return whether the node will be rolled back when its phase verify has ended."""
+    fleet = db.fleet
+    would_roll_back = fleet.direction == "upgrade" and not fleet.failure and fleet.rollback == "auto"
+    return would_roll_back and bool(fleet.swap) and _service_differs(db)
 
 
 def _service_differs(db: InfluxDB) -> bool:

@@ -26,6 +26,7 @@ from ...._steps.modules import NODE_LOCK, NODE_PACKAGE, NODE_SERVICE
 from ...._steps.scope import Role, flag
 from ...influxdb2.scope import PACKAGE, InfluxDB2
 from ...influxdb2.steps.stage import stage_rehearsal
+from ...influxdb2.steps.tasks import add_to_rehearsal
 from ..scope import InfluxDB
 from ..start import start_needs
 from ..trial import trial_lines, trial_outcome, trial_refusal, trial_report
@@ -58,7 +59,7 @@ def lock(db: InfluxDB) -> None:
     """Lock the node. Fail first if it cannot be rehearsed."""
     fleet = db.fleet
     db = _detected_scope(db)
-    findings = with_state(input_findings(db.trial_queries), fleet.state, "upgrade")
+    findings = with_state(input_findings(db.trial_queries, db.runs_flux), fleet.state, "upgrade")
     require_no_blockers(fleet, findings)
     if db.node["version"] == fleet.requested_version:  # detection read only a newer package
         db.candidate = describe_target(fleet)
@@ -123,6 +124,8 @@ def try_restart(db: InfluxDB) -> None:
     log_gaps = _find_request_log(db)
     result = _run_trial(db, **db.trial_options, package=fleet.new_package["path"], config=config)
     result["findings"] = [*(result.get("findings") or ()), *log_gaps]
+    if isinstance(db, InfluxDB2):
+        add_to_rehearsal(db, result)
     db.host.set(fleet_outcome=trial_outcome(result, fleet.requested_version, fleet.accept))
 
 

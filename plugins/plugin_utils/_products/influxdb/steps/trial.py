@@ -93,7 +93,7 @@ def check_data_and_plan_trial(db: InfluxDB, version: str, check_data: Callable[[
 
 def _plan_trial_later(db: InfluxDB, version: str, refusal: str) -> Callable[[], None]:
     """Ask together with the step's next call whether a trial can run. Return the function that records the decision."""
-    if errors := input_findings(db.trial_queries):
+    if errors := input_findings(db.trial_queries, db.runs_flux):
         return partial(_add_findings, db, errors)
     if refusal:
         return partial(_record_plan, db, version, {"msg": refusal, "reason": "unsupported"})
@@ -147,6 +147,11 @@ def _why_no_trial(db: InfluxDB) -> str:
 
 def try_restart(db: InfluxDB) -> None:
     """Run the trial of the staged version, add its findings, and note in the baseline what it has shown."""
+    run_staged_trial(db)
+
+
+def run_staged_trial(db: InfluxDB) -> Result:
+    """Do the work of try_restart(), and return the result of influxdb_trial."""
     fleet = db.fleet
     baseline = db.data_check["baseline"]
     deferred = db.data_check.get("deferred", {})
@@ -176,6 +181,7 @@ def try_restart(db: InfluxDB) -> None:
     damaged = baseline["damaged"] + outcome["lost_shards"]
     db.data_check = {**db.data_check, "baseline": {**baseline, "damaged": damaged}}
     _settle_deferred(db, result)
+    return result
 
 
 def _remove_trial(db: InfluxDB, result: Result) -> None:

@@ -26,13 +26,14 @@ from ...._records.change import ServiceChange
 from ...._steps.modules import INFLUXDB2_CHANGE_INFO, NODE_NOTE
 from ...influxdb import arguments
 from ...influxdb.node import version_mismatch
-from ...influxdb.steps.catch_up import catch_up
+from ...influxdb.steps.catch_up import catch_up, is_rollback_due
 from ...influxdb.steps.service import observe_service, observe_service_later
 from ...influxdb.steps.upgrade import detected_server
 from ...influxdb.verification import paths_of
 from ..checks import CONFIG_PATH
 from ..conversion import ENVIRONMENT_PATH
 from ..scope import InfluxDB2
+from . import tasks
 from .stage import staged_path
 
 WRITTEN_BY_SCRIPTS = (CONFIG_PATH, ENVIRONMENT_PATH)
@@ -58,9 +59,11 @@ def back_up(db: InfluxDB2) -> None:
     if is_fresh:
         db.host.call_later(NODE_NOTE, path=f"{fleet.backup_dir}/servers.json", content=json.dumps(db.servers))
         observe_service_later(db, "recorded", fleet.backup_dir)
-        checked = {f"{fleet.backup_dir}/checked.json": db.data_check["baseline"]}
+        records = {f"{fleet.backup_dir}/checked.json": db.data_check["baseline"]}
+        if db.converts:
+            records.update(tasks.record(db))
         # fingerprint.json marks the change as unverified.
-        db.host.write_json(f"{fleet.backup_dir}/fingerprint.json", {}, preceded_by=checked)
+        db.host.write_json(f"{fleet.backup_dir}/fingerprint.json", {}, preceded_by=records)
     db.host.flush()
     fleet.record_backup("metadata", snapshot=db.data_check.get("snapshot", {}))
     fleet.phase_detail = f"backup verified, files copied: {fleet.backup['files']}"
@@ -183,11 +186,13 @@ def _read_back_conversion(db: InfluxDB2, backup_dir: str) -> None:
 
 
 def make_up_tasks(db: InfluxDB2) -> None:
-    """Backfill the task runs, or after a rollback to 1.x the continuous queries."""
+    """Create the tasks of a conversion, and backfill the task runs; after a rollback to 1.x, the continuous queries."""
     fleet = db.fleet
     if not db.is_v2:
         catch_up(db, conversion=f"{fleet.backup_dir_of(_undone_conversion_id(db))}/conversion.json")
         return
+    if not is_rollback_due(db):
+        tasks.create_later(db)
     result = catch_up(db, bolt_path=db.node["settings"]["bolt_path"], token=db.token or None)
 
     # The runs are new evidence about the tasks.

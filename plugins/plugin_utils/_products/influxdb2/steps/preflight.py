@@ -38,6 +38,7 @@ from ...influxdb.summaries import config_summary
 from ...influxdb.verification import paths_of
 from .. import checks, conversion, estimates, replications
 from ..scope import PACKAGE, InfluxDB2
+from . import tasks
 from .data import check_data, make_error
 from .rollback_preflight import check_rollback
 
@@ -128,6 +129,7 @@ def _check_upgrade(db: InfluxDB2) -> None:
             check_data_and_plan_trial(db, fleet.target_version, partial(check_data, db))
         check_clients(db, fleet.target_version, org=db.org, buckets=change_info.get("buckets", {}))
     if change_info:
+        tasks.check_translations(db)
         _check_access(db, change_info)
         _check_passwords(db, change_info)
 
@@ -242,6 +244,7 @@ def plan_conversion(db: InfluxDB2) -> ChangeInfo:
         "announced": [{"kind": "settings", "name": name, "after": path} for name, path in paths.items()],
     }
     db.staged_files = conversion.files(new_server.config, change_info["runtime"])
+    tasks.translate_queries(db, change_info)
     fleet.findings += conversion.place_findings(change_info, paths)
     fleet.findings += conversion.override_findings(change_info["overrides"], new_server.config)
     return change_info
