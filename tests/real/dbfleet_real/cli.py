@@ -25,6 +25,7 @@ from dbfleet_real.servers import SERVERS
 
 SELECTORS = {"PATHS", "FROM", "TO"}
 """If any of these variables is set, only the selected upgrades run."""
+TRANSLATED = ("1.8.10", "2.7.12", "2.9.1")
 COLUMNS = ("path", "from", "to", "on", "upgrade", "again", "rollback", "downtime")
 
 
@@ -43,8 +44,9 @@ def rehearse_all(there: user.Installation) -> bool:
         tried += fleets
     faults = bool(SELECTORS & os.environ.keys()) or common.attempt("one fault of each kind", sample)
     same_behavior = "PATHS" in os.environ or common.attempt("the same requests to both versions", differential)
+    same_values = bool(SELECTORS & os.environ.keys()) or common.attempt("generated continuous queries", translations)
     print(f"\n{table(tried)}\n\nPlaybook output, reports and node logs: {folder}", flush=True)
-    return faults and same_behavior and all(fleet.passed for fleet in tried)
+    return faults and same_behavior and same_values and all(fleet.passed for fleet in tried)
 
 
 def by_target(upgrades: Sequence[Upgrade]) -> dict[tuple[str, str], list[Upgrade]]:
@@ -63,6 +65,24 @@ def sample() -> None:
 def differential() -> None:
     """Run the differential test on the listed pairs among the selected versions."""
     common.run(sys.executable, "-B", common.REPOSITORY / "tests" / "real" / "differential.py", "--if-listed")
+
+
+def translations() -> None:
+    """Compare seeded continuous queries with their tasks on loopback, if there are the packages for that."""
+    files = {package.version: package.file for package in vendor_packages.packages() if "influxdb" in package.product}
+    if missing := [version for version in TRANSLATED if version not in files]:
+        print(f"Skipped: needs the packages of InfluxDB {', '.join(missing)}", flush=True)
+        return
+    binaries = common.empty_directory("real-binaries")
+    for version in TRANSLATED:
+        common.run("dpkg-deb", "--extract", files[version], binaries / version)
+        (binaries / version / "influxd").symlink_to("usr/bin/influxd")
+    variables = {
+        "DBFLEET_BINARIES": str(binaries),
+        "SEEDS": os.environ.get("SEEDS", "1-5"),
+        "TESTS": "tests/integration/test_translated_tasks.py",
+    }
+    common.run(sys.executable, "-B", common.REPOSITORY / "tests" / "tools" / "integration.py", env=variables)
 
 
 def selected_upgrades() -> list[Upgrade]:

@@ -68,8 +68,6 @@ def texts(stopped: Sequence[StoppedQuery]) -> list[Finding]:
 
 def unverified_yet(tasks: Sequence[Translation]) -> list[Finding]:
     """Return the gap of a run that ends before the trial."""
-    if not tasks:
-        return []
     question = f"whether the tasks for {_queries([task['name'] for task in tasks])} give the same values"
     return [not_checked(question, f"only the trial compares them. One that differs stops the upgrade with {ID}")]
 

@@ -44,7 +44,7 @@ def check_translations(db: InfluxDB2) -> None:
     if not db.tries:
         _keep_verified(db, results=[], cause="there is no trial")
     db.fleet.findings += findings.blocker(db.translations["stopped"])
-    if db.fleet.is_dry_run:
+    if db.translations["tasks"] and db.fleet.is_dry_run:
         db.fleet.findings += findings.unverified_yet(db.translations["tasks"])
 
 
@@ -92,7 +92,7 @@ def create_later(db: InfluxDB2) -> None:
     """With the step's next call, create the tasks that the node's conversion still lacks. A failure fails the node."""
     fleet = db.fleet
     conversions = [key for key, servers in db.node["changes"].items() if "meta_dir" in servers["old"]["settings"]]
-    if fleet.plan_node["state"] == "upgrade" and db.converts:
+    if fleet.plan_node["state"] == "upgrade" and db.servers and db.converts:
         backup_dir = fleet.backup_dir
     elif conversions and fleet.direction == "upgrade":  # an earlier run may have ended before this step
         backup_dir = fleet.backup_dir_of(conversions[-1])

@@ -91,6 +91,16 @@ def test_a_missing_backfill_is_left_to_the_operator():
     assert '"Not backfilled"' in ending(build(model.RUN, model.plan(model.row("a")), [result]))
 
 
+@pytest.mark.parametrize("status", ["done", "rolled_back"])
+def test_the_continuous_queries_that_have_stopped_come_first(status):
+    stopped = {**GAP, "id": "continuous-queries", "kind": "stopped", "subjects": ['continuous query "rates" on "db"']}
+    result = {**(model.done("a") if status == "done" else model.bad("a", status)), "findings": [GAP, stopped]}
+    text = ending(build(model.RUN, model.plan(model.row("a")), [result]))
+    assert (text.startswith("  Write Flux tasks"), '"rates"' in text, "Nothing." in text) == (status == "done",) * 2 + (
+        False,
+    )
+
+
 def test_a_broken_client_is_the_first_thing_to_look_into():
     result = {**model.done("a"), "clients": {"problems": ["Telegraf now gets HTTP 401"]}}
     text = ending(build(model.RUN, model.plan(model.row("a")), [result]))

@@ -22,6 +22,8 @@ DISK = {"links": True, "needed": 1, "free": 2}
 FOUND = {
     "reserved_tags": {"written": [], "stored": [], "errors": []},
     "observation": OBSERVATION,
+    "buckets": {},
+    "queries": [],
     "grants": {},
     "without_policy": [],
     "runtime": {},
@@ -107,7 +109,6 @@ def test_the_directory_of_2_x_must_be_free_and_large_enough(changes, expected):
     ("changes", "id_", "named"),
     [
         (observed(anonymous=dict.fromkeys(OBSERVATION["anonymous"], conversion.REFUSED)), "access-anonymous", "/ping"),
-        (observed(jobs=["continuous query hourly"]), "continuous-queries", "hourly"),
         (observed(jobs=["subscription kapacitor"]), "subscriptions", "kapacitor"),
         (with_settings({"[http] max-body-size": "1"}), "settings-dropped", "max-body-size"),
         ({"without_policy": ["süd"]}, "settings-dropped", "süd"),
