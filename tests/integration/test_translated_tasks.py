@@ -137,7 +137,7 @@ def test_generated_queries_give_the_same_values_as_their_tasks(idle, tmp_path, s
     candidates = translations_of(idle)["tasks"]
     reasons = unverified(idle, tmp_path, candidates, version)
     wrong = [task for task in candidates if reasons.get(task["name"], NO_VALUES) != NO_VALUES]
-    assert not wrong, "\n".join(f"{task['text']}\n{reasons[task['name']]}\n{task['flux']}" for task in wrong[:3])
+    assert not wrong, "\n".join(f"{task['text']}\n{reasons[task['name']]}" for task in wrong)
     # A generated condition can contradict itself.
     assert len(candidates) - len(reasons) >= 50, reasons
 

@@ -40,7 +40,8 @@ def of_flux(api, organization, script, moment):
             times[row["_time"]] = parse_time(row["_time"])
         names = [name for name in sorted(row) if types[name] == "string" and name not in POINT_COLUMNS]
         tags = tuple((name, row[name]) for name in names if row[name])
-        yield Value((row["_measurement"], tags, row["_field"], times[row["_time"]]), kind, content)
+        measurement, field = (_content("string", row[name]) for name in ("_measurement", "_field"))
+        yield Value((measurement, tags, field, times[row["_time"]]), kind, content)
 
 
 def of_database(api, database):

@@ -93,7 +93,7 @@ class Script:
 
     def _pipelines(self, call: Call) -> Iterator[list[str]]:
         """Yield the steps for a call. Flux cannot order booleans, so those may need a pipeline of their own."""
-        orders_values = call.function in ("max", "min") or (call.function in SELECTORS[:2] and self._merges)
+        orders_values = call.function in ("max", "min") or (call.function in ("first", "last") and self._merges)
         if isinstance(call.field, str):
             is_boolean = orders_values and self._schema.types.get(call.field) == {"boolean"}
             yield self._pipeline(call, "", is_boolean)
@@ -149,13 +149,15 @@ class Script:
 
             values = [self._predicate(part, column) for part in on_fields]
             return _filters([*measurements, own_fields, *tags, *values])
-        # The other fields of a point are in other rows.
+        # The other fields of a point are in other rows. A pivot does not keep the order of time.
+        needs_order = call.function in ("first", "last") and not self._merges
         return [
             *_filters([*measurements, _selects_any("_field", [call.field, *sorted(compared - {call.field})]), *tags]),
             'pivot(rowKey: ["_time"], columnKey: ["_field"], valueColumn: "_value")',
             *_filters(self._predicate(part, _column) for part in on_fields),
             "experimental.unpivot()",
             *_filters([own_fields]),
+            *(['sort(columns: ["_time"])'] if needs_order else []),
         ]
 
     def _predicate(self, condition: Condition, column: Callable[[str], str]) -> str:

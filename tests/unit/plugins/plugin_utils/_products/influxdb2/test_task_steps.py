@@ -98,7 +98,8 @@ VERIFIED = {"query": PLAIN["query"], "reason": ""}
 )
 def test_a_task_without_a_good_result_of_the_trial_blocks_and_is_not_saved(result, verified):
     db, modules = planned([PLAIN, OTHER])
-    modules.results["influxdb_trial"] = result
+    modules.results["influxdb_trial"] = lambda arguments: {} if arguments.get("state") == "absent" else result
+    modules.results["shell"] = {"rc": 0}
     tasks.try_restart(db)
     others = [name for name in ("plain", "other") if name not in verified]
     assert (sorted(blocked(db)), saved(db, modules)) == (sorted(others), (verified, others))
