@@ -25,7 +25,7 @@ from dbfleet_lab.loopback.influxd import Influxd
 pytestmark = needs_real_servers
 
 ID = "continuous-queries"
-OTHER_BLOCKERS = ["passwords-short", "clients-unchecked"]
+OTHER_BLOCKERS = ["passwords-short", "clients-unchecked", "subscriptions"]
 PLAIN_NAMES = sorted(name for _database, name in PLAIN)
 
 

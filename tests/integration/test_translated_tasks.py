@@ -19,6 +19,7 @@ from pathlib import Path
 import pytest
 from change import Change
 from test_influxdb2 import Change2
+from trial import lose_wal_in_new_version
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
@@ -334,8 +335,8 @@ CHAIN = ("SELECT sum(v) INTO a FROM m GROUP BY time(2s)", "SELECT sum(sum) INTO 
 @needs_flux
 def test_each_task_is_created_once_despite_a_kill_a_rollback_and_a_second_conversion(converted, monkeypatch):
     start = steady(converted, *CHAIN)
-    converted.old.write("db", "m v=1i,gone=1i 1")
-    converted.old.query("DELETE FROM m WHERE host = 'gone'", "db")
+    converted.old.write("db", f"m,host=gone v=1i {(start + 500) * BILLION}")
+    converted.old.query("DELETE FROM m WHERE host = 'gone'", "db")  # this is in the WAL, but older than the stop
     converted.convert(translations_of(converted.old), downtime=5)
     create_task = TaskServer.create
     with monkeypatch.context() as patched:
@@ -379,6 +380,16 @@ def test_a_value_that_a_client_has_written_is_not_replaced(converted):
     assert "1 run" in own and "would replace stored values" in own
     assert "1 run" in fed and "a run that was not backfilled" in fed
     assert converted.new.query(f"SELECT sum FROM a WHERE time = {moment}s", "db")[0]["values"][0][1] == 77
+
+
+@needs_flux
+def test_a_run_whose_source_was_deleted_since_the_start_is_listed(converted):
+    steady(converted, CHAIN[0])
+    converted.convert(translations_of(converted.old), downtime=5)
+    moment = (int(converted.outages[0]["stopped"]) // 2 + 1) * 2
+    converted.new.query(f"DELETE FROM m WHERE time = {moment}s", "db")
+    [missed] = converted.create_tasks()["missed"]
+    assert "1 run" in missed and "deleted" in missed
 
 
 @needs_flux
@@ -442,6 +453,14 @@ def test_flux_that_reads_is_compared_between_two_versions(server2, tmp_path):
     *same, invalid = trial(server2, tmp_path, queries=entries)["queries"]
     assert [(record["result"], bool(record["live"]["rows"])) for record in same] == [("same", True)] * 5, same
     assert invalid["result"] == "invalid" and "absent" in invalid["live"]["error"]
+
+
+@needs_flux
+def test_flux_with_other_rows_is_found(server2, tmp_path, monkeypatch):
+    lose_wal_in_new_version(monkeypatch)
+    [record] = trial(server2, tmp_path, queries=[{"query": READ}])["queries"]
+    assert (record["result"], record["different_rows"]) == ("differs", 8)
+    assert record["examples"][0].startswith("m v _time=")
 
 
 @needs_flux

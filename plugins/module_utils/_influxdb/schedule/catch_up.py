@@ -22,8 +22,8 @@ from ..._host.paths import os_path
 from ..._host.store import read_json
 from ..api import node_client
 from ..api.timestamps import BILLION, parse_time
-from .backfill import OFFSET_WAIT, SCHEDULER_LAG, TIME_LIMIT, Backfill, Policy
-from .continuous import query_jobs
+from .backfill import FEEDER_MARGIN, OFFSET_WAIT, SCHEDULER_LAG, TIME_LIMIT, Backfill, Policy
+from .continuous import ContinuousQuery, query_jobs
 from .job import Job  # noqa: F401 (read by type comments)
 from .losses import Losses, end_delete_logs
 from .outages import Account, Gap, Ledger  # noqa: F401 (Gap is read by type comments)
@@ -150,11 +150,12 @@ def _credit_tasks(jobs, backup_dir, gap):
     record = Replacements(backup_dir)
     if not record.is_finished:
         return
-    # A task that waited for its offset at the stop has not run.
     offsets = {task["query"]: task["offset"] for task in record.tasks}
     for job in jobs:
-        if job.name in offsets:
-            job.replaced_until = gap.outages[-1].stopped - offsets[job.name] - SCHEDULER_LAG
+        if isinstance(job, ContinuousQuery) and job.name in offsets:
+            # The stop may have canceled the last run, or have come while that waited for its offset.
+            unfinished = offsets[job.name] + min(job.every, FEEDER_MARGIN) + SCHEDULER_LAG
+            job.replaced_until = gap.outages[-1].stopped - unfinished
 
 
 def _start_time(server, policy):

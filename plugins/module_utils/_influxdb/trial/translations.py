@@ -17,6 +17,8 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import hashlib
+import json
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
@@ -54,7 +56,7 @@ class Values(object):
         self._sample = {}  # type: dict[t.Any, task_values.Value]
         for value in values:
             self.count += 1
-            self._digest += hash(repr((value.key, value.type, None if value.type == "float" else value.content)))
+            self._digest += _rank([value.key, value.type, None if value.type == "float" else value.content])
             if _rank(value.key) % self._step == 0:
                 self._sample[value.key] = value
             if len(self._sample) > MAX_KEPT:
@@ -77,9 +79,10 @@ class Values(object):
         return ""
 
 
-def _rank(key):
+def _rank(parts):
     # type: (t.Any) -> int
-    return hash(repr(key)) >> 8
+    """Return a hash. That of Python is the same for -1 and -2, and its sums collide."""
+    return int(hashlib.sha256(json.dumps(parts).encode("ascii")).hexdigest()[:15], 16)
 
 
 def _agree(first, second):
