@@ -9,6 +9,7 @@ provisioner:
       all:
         # The lab's inventories add influxdb_token, influxdb_admin_user and influxdb_admin_password.
         influxdb_org: lab
+        # The simulator of 2.x has no Flux, so the trial verifies no task.
         fleet_accept: [continuous-queries, passwords-short]
         fleet_target_version: "2.9.1"
         fleet_package:

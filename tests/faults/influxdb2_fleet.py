@@ -34,7 +34,7 @@ SETUP = {
     "influxdb_admin_password": ADMIN[1],
 }
 ACCEPTED = ["continuous-queries", "passwords-short"]
-"""The blockers that the production data causes."""
+"""The blockers that the production data causes. Its continuous queries block only on the simulator, which has no Flux."""
 
 needs_real_servers = pytest.mark.skipif(
     not {V1, OLD, NEW} <= {*vendor_packages.versions("influxdb"), *vendor_packages.versions("influxdb2")},

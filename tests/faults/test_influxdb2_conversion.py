@@ -148,6 +148,9 @@ def test_what_2_cannot_do_is_a_blocker_and_the_rest_is_carried(fleet: Callable[.
     one = start(fleet, V1, auth=False)
     influx = one.client()
     influx.query("CREATE SUBSCRIPTION nobody ON telemetry.autogen DESTINATIONS ALL 'udp://127.0.0.1:9999'")
+    influx.query(
+        "CREATE CONTINUOUS QUERY commonest ON telemetry BEGIN SELECT mode(v) INTO o FROM m GROUP BY time(1h) END"
+    )
     influx.query("CREATE DATABASE expired WITH DURATION INF SHARD DURATION 1h NAME p")
     influx.write("expired", "p", [f"m value=1i {time.time_ns() - 10 * DAY}"])
     one.restart(f"cat > {CONFIG} <<EOF{CUSTOMIZED}EOF")
@@ -155,7 +158,7 @@ def test_what_2_cannot_do_is_a_blocker_and_the_rest_is_carried(fleet: Callable[.
 
     blockers = {
         FindingId("anonymous-clients"): phrase("no valid login"),
-        FindingId("continuous-queries"): "live 5s",
+        FindingId("continuous-queries"): "commonest",
         FindingId("passwords-unchecked"): "admin",
         FindingId("subscriptions"): "nobody",
         FindingId("inputs-unsupported"): "127.0.0.1:8089",

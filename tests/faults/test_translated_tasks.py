@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import json
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -67,9 +68,12 @@ def test_twins_a_rollback_and_a_second_conversion(fleet: Callable[..., Any], tmp
         assert blocked(plan) == sorted(name for _database, name in NOT_PLAIN), plan.text
         assert any("only the trial compares" in entry["text"] for entry in plan.report["not_checked"]), plan.text
 
+        rehearsal = one.run(playbook="rehearse")
+        [rehearsed] = json.loads((rehearsal.reports / "rehearsal.json").read_text("utf-8"))["nodes"]
+        assert f"the tasks for {len(PLAIN)} of the continuous queries" in rehearsed["passed"], rehearsal.text
+
         one.variables["fleet_accept"] = [*OTHER_BLOCKERS, ID]
         run = verified(one.run())
-        print(run.text)
         assert run.findings("tasks-created")[0]["subjects"] == task_names(one) == PLAIN_NAMES
         assert run.nodes[NODE]["scheduled_work"]["missed"] == []
         assert '"rates"' in run.report["next"][0]["steps"][0]
@@ -81,7 +85,6 @@ def test_twins_a_rollback_and_a_second_conversion(fleet: Callable[..., Any], tmp
         assert downsampling.differences(one.client(), twin.client(), since, end) == []
 
         back = verified(one.roll_back())
-        print(back.text)
         assert not back.findings("metadata-since"), back.text
         resumed_at = int(time.time())
         time.sleep(10)
@@ -91,7 +94,6 @@ def test_twins_a_rollback_and_a_second_conversion(fleet: Callable[..., Any], tmp
         killed.wait_until("the verification", lambda: is_in(killed, step("influxdb2.make_up_tasks")))
         killed.kill()
         resumed = one.run(fleet_break_lock=True)
-        print(resumed.text)
         assert resumed.code == 0, resumed.text
         assert task_names(one) == PLAIN_NAMES
         assert '"rates"' in resumed.report["next"][0]["steps"][0]

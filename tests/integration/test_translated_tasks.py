@@ -134,7 +134,7 @@ def test_the_names_of_generated_queries_stay_text(idle, seed):
 @pytest.mark.parametrize("version", [OLD, NEW])
 @pytest.mark.parametrize("seed", seeds())
 def test_generated_queries_give_the_same_values_as_their_tasks(idle, tmp_path, seed, version):
-    PlainQueries(seed).load(idle.client(), int(time.time()), 60)
+    PlainQueries(seed, has_strings=version == NEW).load(idle.client(), int(time.time()), 60)
     candidates = translations_of(idle)["tasks"]
     reasons = unverified(idle, tmp_path, candidates, version)
     wrong = [task for task in candidates if reasons.get(task["name"], NO_VALUES) != NO_VALUES]
@@ -149,6 +149,15 @@ def test_without_any_data_the_usual_queries_are_verified_on_generated_points(idl
     translations = translations_of(idle)
     assert (unverified(idle, tmp_path, translations["tasks"]), translations["stopped"]) == ({}, [])
     assert idle.query("SHOW MEASUREMENTS", "telegraf") == []
+
+
+@needs_flux
+@pytest.mark.parametrize(("version", "expected"), [(OLD, ["states"]), (NEW, [])])
+def test_a_version_that_mishandles_empty_strings_is_found_before_the_data_has_one(idle, tmp_path, version, expected):
+    create(idle, "states", "SELECT last(s) INTO a FROM m GROUP BY time(10s)")
+    create(idle, "unmerged", "SELECT last(s) INTO b FROM m GROUP BY time(10s), *")
+    idle.write("db", 'm s="on" 1')
+    assert list(unverified(idle, tmp_path, translations_of(idle)["tasks"], version)) == expected
 
 
 MISTAKES = {

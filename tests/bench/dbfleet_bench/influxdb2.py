@@ -37,6 +37,7 @@ VARIABLES = {
     "fleet_accept": ["continuous-queries", "passwords-short", "clients-unchecked"],
     # Only 1.x has continuous queries, and their catch-up would add its wait to the baseline of the verification.
     "influxdb_catch_up": False,
+    "influxdb_translate_queries": False,
 }
 BY_VENDOR = f"""set -e
 systemctl stop influxdb; dpkg -r influxdb; dpkg -i {STAGED_PACKAGE}

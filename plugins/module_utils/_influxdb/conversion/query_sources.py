@@ -67,9 +67,10 @@ def _schema(api, query):
     if len(types) + len(tags) > MAX_NAMES:
         raise FleetError("its sources have more than {0} fields and tags".format(MAX_NAMES))
     measurements = set().union(*owners.values())  # type: set[str]
+    # As pairs, because Ansible removes keys from a result that look like its own.
+    fields = [[field, sorted(types[field])] for field in sorted(types)]
     return {
-        # As pairs, because a result's keys are masked or dropped if they look like a secret or like Ansible's own.
-        "fields": [[field, sorted(types[field])] for field in sorted(types)],
+        "fields": fields,
         "partial_fields": sorted(field for field in owners if owners[field] != measurements),
         "tags": sorted(tags),
         "measurement": min(measurements) if measurements else "",

@@ -58,7 +58,7 @@ def escaped(name: str, special: str = ", =") -> str:
 class PlainQueries:
     """One database with two measurements, whose tags and fields have odd names, and queries that read them."""
 
-    def __init__(self, seed: int) -> None:
+    def __init__(self, seed: int, has_strings: bool = True) -> None:
         self._random = random = Random(seed)
         names = random.sample(ODD_NAMES, 15)
         self.database, self.policy, self.target_policy = (
@@ -67,6 +67,8 @@ class PlainQueries:
         self.measurements = names[3:5]
         self.tags = names[5:8]
         self.fields = dict(zip(names[8:13], TYPES, strict=True))
+        if not has_strings:
+            self.fields.popitem()
         self.texts = random.sample(ODD_NAMES, 3)
 
     def load(self, influx: Influx, now: int, count: int) -> None:

@@ -7,6 +7,8 @@
 They have values on both sides of each comparison, series with and without each tag, several series for each group, equal
 timestamps, an empty interval if the run has several, and points on both sides of the run's bounds. A condition may
 still select none of them. That leaves only the server's data as evidence.
+
+Some strings are empty, because the Flux of 2.7.12 loses those in a pivot and misplaces them in a sort (observed).
 """
 
 from __future__ import annotations
@@ -91,11 +93,11 @@ def _choices(compared: list[Comparison], kind: str) -> list[Value]:
         equal: list[Value]
         unequal: list[Value]
         if isinstance(value, Pattern):
-            equal, unequal = [*_examples(value)], ["other"]
+            equal, unequal = [*_examples(value)], ["other", ""]
         elif isinstance(value, bool):
             equal, unequal = [value], [not value]
         elif isinstance(value, str):
-            equal, unequal = [value], ["other"]
+            equal, unequal = [value], ["other", ""]
         else:
             whole = math.floor(value)
             step = -1 if "<" in comparison.operator else 1
@@ -130,7 +132,9 @@ def _varied(kind: str, seed: int) -> Value:
     number = seed * 37 % 23
     if kind in NUMBERS:
         return number * 1.25 - 7 if kind == "float" else number
-    return number % 2 == 0 if kind == "boolean" else f"text {number}"
+    if kind == "boolean":
+        return number % 2 == 0
+    return f"text {number}" if number % 3 else ""
 
 
 def _field_text(value: Value, kind: str) -> str:

@@ -133,11 +133,12 @@ class Script:
     def _selection(self, call: Call) -> list[str]:
         """Return the steps that leave the points of a call's fields which meet the condition."""
         condition = self._query.condition
-        is_conjunction = isinstance(condition, Junction) and condition.operator == "and"
-        parts = list(condition.operands) if isinstance(condition, Junction) and is_conjunction else [condition]
+        parts = [condition]
+        if isinstance(condition, Junction) and condition.operator == "and":
+            parts = list(condition.operands)
         on_fields = [part for part in parts if any(map(self._schema.may_be_field, comparisons(part)))]
         on_tags = [part for part in parts if part not in on_fields and part is not True]
-        compared = {each.name for part in on_fields for each in comparisons(part) if self._schema.may_be_field(each)}
+        compared = {each.name for each in comparisons(condition) if self._schema.may_be_field(each)}
 
         measurements = [_selects_any("_measurement", self._query.measurements)]
         tags = [self._predicate(part, _column) for part in on_tags]
@@ -149,16 +150,17 @@ class Script:
 
             values = [self._predicate(part, column) for part in on_fields]
             return _filters([*measurements, own_fields, *tags, *values])
-        # The other fields of a point are in other rows. A pivot does not keep the order of time.
-        needs_order = call.function in ("first", "last") and not self._merges
-        return [
+        # The other fields of a point are in other rows.
+        steps = [
             *_filters([*measurements, _selects_any("_field", [call.field, *sorted(compared - {call.field})]), *tags]),
             'pivot(rowKey: ["_time"], columnKey: ["_field"], valueColumn: "_value")',
             *_filters(self._predicate(part, _column) for part in on_fields),
             "experimental.unpivot()",
             *_filters([own_fields]),
-            *(['sort(columns: ["_time"])'] if needs_order else []),
         ]
+        if call.function in ("first", "last") and not self._merges:  # a pivot does not keep the order of time
+            steps.append('sort(columns: ["_time"])')
+        return steps
 
     def _predicate(self, condition: Condition, column: Callable[[str], str]) -> str:
         if isinstance(condition, bool):

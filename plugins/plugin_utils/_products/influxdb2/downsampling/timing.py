@@ -12,6 +12,8 @@ the query's period, the task runs more often, and reads nothing in the runs betw
 
 from __future__ import annotations
 
+import itertools
+
 from .....module_utils._errors import FleetError
 from .....module_utils._influxdb.schedule.continuous import ContinuousQuery
 from .....module_utils._influxdb.schedule.timetable import YEAR_ONE
@@ -21,10 +23,12 @@ HOUR = 60 * MINUTE
 DAY = 24 * HOUR
 WEEK = 7 * DAY
 THURSDAY = 4
+PARTS_OF_60 = (30, 20, 15, 12, 10, 6, 5, 4, 3, 2, 1)
 CRON_PERIODS = (
     WEEK,
     *(hours * HOUR for hours in (24, 12, 8, 6, 4, 3, 2, 1)),
-    *(count * unit for unit in (MINUTE, 1) for count in (30, 20, 15, 12, 10, 6, 5, 4, 3, 2, 1)),
+    *(minutes * MINUTE for minutes in PARTS_OF_60),
+    *PARTS_OF_60,
 )
 """What a cron expression can repeat, longest first."""
 MOST_IDLE_RUNS = 400
@@ -107,7 +111,8 @@ def _cron(period: int, shift: int) -> str:
     """Return the expression, with seconds, for the multiples of one of CRON_PERIODS after a shift."""
     phase = shift % period
     fields = []
-    for unit, count in ((1, 60), (MINUTE, 60), (HOUR, 24)):
+    for unit, next_unit in itertools.pairwise((1, MINUTE, HOUR, DAY)):
+        count = next_unit // unit
         if period <= unit:
             fields.append("*")
         else:

@@ -10,6 +10,8 @@ phase verify creates them last. So nothing here runs while the server is down.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from .....module_utils._evidence import not_checked
 from .....module_utils._influxdb.schedule import replacements
 from ...._records import Facts, Finding, Result
@@ -53,8 +55,10 @@ def try_restart(db: InfluxDB2) -> None:
     result = trial.run_staged_trial(db)
     if not db.translations["tasks"]:
         return
-    problem = trial_problem(result, db.fleet.plan_node["to"])
-    judged = _keep_verified(db, [] if problem else result.get("tasks", []), "the trial has not reached it")
+    results = result.get("tasks", [])
+    if trial_problem(result, db.fleet.plan_node["to"]):
+        results = []
+    judged = _keep_verified(db, results, "the trial has not reached it")
     db.fleet.findings += findings.blocker(judged["stopped"])
     if judged["tasks"]:
         db.fleet.staged_detail += f"; tasks verified: {len(judged['tasks'])}"
@@ -83,7 +87,8 @@ def add_to_rehearsal(db: InfluxDB2, result: Result) -> None:
 
 def record(db: InfluxDB2) -> dict[str, Facts]:
     """Return the record that the backup of a conversion saves, by its path."""
-    tasks = [{key: value for key, value in task.items() if key in SAVED} for task in db.translations["tasks"]]
+    translated: Sequence[Facts] = db.translations["tasks"]
+    tasks = [{key: task[key] for key in SAVED} for task in translated]
     content = {"format": replacements.FORMAT, "tasks": tasks, "stopped": db.translations["stopped"]}
     return {f"{db.fleet.backup_dir}/{replacements.NAME}": content}
 
