@@ -20,7 +20,7 @@ from triggers import is_in, step
 
 from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.datasets import downsampling
-from dbfleet_lab.datasets.downsampling import LONGEST, NOT_PLAIN, PLAIN
+from dbfleet_lab.datasets.downsampling import LONGEST, NOT_PLAIN, PLAIN, SETTLED
 from dbfleet_lab.loopback.influxd import Influxd
 
 pytestmark = needs_real_servers
@@ -81,7 +81,7 @@ def test_twins_a_rollback_and_a_second_conversion(fleet: Callable[..., Any], tmp
             "\\", ""
         )
         end = int(time.time()) + 2 * LONGEST
-        time.sleep(3 * LONGEST + 8)
+        time.sleep(end + SETTLED - time.time())
         assert downsampling.differences(one.client(), twin.client(), since, end) == []
 
         back = verified(one.roll_back())

@@ -316,7 +316,7 @@ def test_a_converted_server_and_its_twin_have_the_same_dashboard(converted, star
         assert (result["missed"], len(result["stopped"])) == ([], len(downsampling.NOT_PLAIN))
 
         end = int(time.time()) + 2 * downsampling.LONGEST
-        time.sleep(end + downsampling.LONGEST + 8 - time.time())
+        time.sleep(end + downsampling.SETTLED - time.time())
         assert downsampling.differences(converted.client(), twin.client(), start, end) == []
     assert {task["lastRunStatus"] for task in converted.tasks() if "lastRunStatus" in task} == {"success"}
 
@@ -331,9 +331,9 @@ def steady(converted, *selects):
     return now + 4
 
 
-def counts(server, measurement, start):
-    """Return the values of the intervals that ended at least six seconds ago, with None for a gap."""
-    end = int(time.time() - 6) // 4 * 4
+def counts(server, measurement, start, age=6):
+    """Return the values of the intervals that ended at least some seconds ago, with None for a gap."""
+    end = int(time.time() - age) // 4 * 4
     statement = f"SELECT sum(sum) FROM {measurement} WHERE time >= {start}s AND time < {end}s GROUP BY time(4s)"
     return [value for series in server.query(statement, "db") for _time, value in series["values"]]
 
@@ -361,8 +361,8 @@ def test_each_task_is_created_once_despite_a_kill_a_rollback_and_a_second_conver
     server = TaskServer(converted.options())
     assert all(pipelines_of(server.script(task)) for task in server.tasks())  # a later restart backfills this form
 
-    time.sleep(10)
-    assert set(counts(converted.new, "b", start)) == {4}
+    time.sleep(translate.SHORTEST_WAIT + 14)
+    assert set(counts(converted.new, "b", start, age=translate.SHORTEST_WAIT + 6)) == {4}
     assert converted.losses() == []
     edited = converted.tasks()[0]
     api.call(converted.client(), "PATCH", f"tasks/{edited['id']}", {"flux": edited["flux"] + "// mine\n"})

@@ -26,6 +26,8 @@ LEAD = 4
 """Seconds by which points are written early, so that no run depends on when they arrive."""
 LONGEST = 20
 """Seconds after which every query has finished an interval, apart from those of hours and more."""
+SETTLED = LONGEST + 30 + 10
+"""Seconds after which an interval has its final value, also from a task that waits for another."""
 SCHEMA = (
     "CREATE DATABASE transportation",
     "CREATE RETENTION POLICY three_weeks ON transportation DURATION 3w REPLICATION 1",

@@ -138,8 +138,8 @@ class PlainQueries:
         argument = quote(field) + random.choice(("", "", "::field"))
         if random.random() < 0.25:
             argument, needs_alias = random.choice(("*", "*", "/./")), True
-        if function == "percentile":
-            argument += f", {random.choice((5, 50, 90, 99.9, 100))}"
+        if function == "percentile":  # below 50, an interval with few points has none, and 1.x ends its result there
+            argument += f", {random.choice((50, 75, 90, 99.9, 100))}"
         return f"{function}({argument})" + (f" AS {quote(alias)}" if needs_alias or random.random() < 0.5 else "")
 
     def _condition(self, depth: int) -> str:

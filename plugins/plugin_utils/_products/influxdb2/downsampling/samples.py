@@ -134,7 +134,7 @@ def _varied(kind: str, seed: int) -> Value:
         return number * 1.25 - 7 if kind == "float" else number
     if kind == "boolean":
         return number % 2 == 0
-    return f"text {number}" if number % 3 else ""
+    return f"text {number}" if seed % 3 else ""
 
 
 def _field_text(value: Value, kind: str) -> str:

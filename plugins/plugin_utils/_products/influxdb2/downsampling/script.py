@@ -27,7 +27,8 @@ from .parse import Call, Comparison, Condition, Junction, Pattern, PlainQuery, c
 from .schema import Schema
 from .timing import Timing, duration
 
-SELECTORS = ("first", "last", "max", "min", "percentile")
+KEEP_ROWS = ("first", "last", "max", "median", "min", "percentile")
+"""Their steps pass whole rows on. After group(), those would have the other tags, and nulls that 2.7.12 mishandles."""
 ANY_TYPE = ("count", "first", "last")
 PACKAGES = ("experimental", "math", "regexp", "strings", "types")
 SIMPLE_PATTERN = re.compile(r"(?:[\w ^$|()\[\].*+?:-]|\\[.dsw])+", re.ASCII)
@@ -116,11 +117,11 @@ class Script:
         if is_boolean:
             steps.append("toInt()")
         key = ["_measurement", "_field", *(self._query.tags or ())]
-        if self._merges:
+        if self._merges and call.function in KEEP_ROWS:
+            steps.append(f"keep(columns: {_array([*key, '_start', '_stop', '_time', '_value'])})")
+        elif self._merges:
             steps.append(f"group(columns: {_array(key)})")
         steps += self._aggregation(call, is_boolean)
-        if self._merges and call.function in SELECTORS:  # the selected row still has its other tags
-            steps.append(f"keep(columns: {_array([*key, '_time', '_value'])})")
         if is_boolean:
             steps.append("toBool()")
         if isinstance(call.field, Pattern):

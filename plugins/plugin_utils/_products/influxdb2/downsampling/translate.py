@@ -5,7 +5,7 @@
 """Translates the continuous queries of a server into tasks, none of which is verified yet.
 
 1.x executes its queries one after another, but tasks run at the same time. So a task that reads the output of another
-waits longer than that one. Nothing shows how long a run will take, so the wait is a part of its period.
+waits longer than that one. Nothing shows how long a run will take, but a task that keeps up ends within its period.
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ from .samples import sample_points, sample_time
 from .schema import Schema, may_match
 from .script import Script
 
-SHORTEST_WAIT = 2
+SHORTEST_WAIT = 30
 LONGEST_WAIT = 300
-"""Seconds. Between the two, a task waits a quarter of its period for the tasks that it reads."""
+"""Seconds. Between the two, a task waits for one period of each task that it reads."""
 MASK = "********"
 """Ansible puts this in place of a secret in a module's result."""
 
@@ -57,7 +57,8 @@ def translate(entries: Sequence[Facts], buckets: Mapping[str, str]) -> Translati
     while ready := [name for name in candidates if name not in tasks and inputs[name] <= tasks.keys()]:
         for name in ready:
             candidate = candidates[name]
-            offset = _offset(candidate.query, [tasks[source] for source in inputs[name]])
+            ends = [tasks[source]["offset"] + _wait_for(candidates[source].query) for source in inputs[name]]
+            offset = max(ends, default=0)
             tasks[name] = _task(candidate, name_counts[candidate.entry["name"]] == 1, offset, depth)
         depth += 1
     reason = "it may read its own output, or that of a query which does"
@@ -108,11 +109,8 @@ def _may_write(call: Call, field: str | Pattern) -> bool:
     return isinstance(field, Pattern) or field.startswith(call.output)
 
 
-def _offset(query: PlainQuery, inputs: Sequence[Translation]) -> int:
-    if not inputs:
-        return 0
-    wait = min(max(query.definition.every // 4, SHORTEST_WAIT), LONGEST_WAIT)
-    return max(task["offset"] for task in inputs) + wait
+def _wait_for(query: PlainQuery) -> int:
+    return min(max(query.definition.every, SHORTEST_WAIT), LONGEST_WAIT)
 
 
 def _task(candidate: _Candidate, has_unique_name: bool, offset: int, depth: int) -> Translation:

@@ -134,9 +134,9 @@ def test_each_task_of_a_chain_comes_and_runs_after_its_source():
         entry(MEAN.replace("out", "other"), database="other"),
     ]
     tasks = translate(entries, BUCKETS)["tasks"]
-    expected = [("q on db", 0), ("q on other", 0), ("second", 60), ("third", 360)]
+    expected = [("q on db", 0), ("q on other", 0), ("second", 300), ("third", 540)]
     assert [(task["name"], task["offset"]) for task in tasks] == expected
-    assert "every: 24h, offset: 6m}" in tasks[-1]["flux"]
+    assert "every: 24h, offset: 9m}" in tasks[-1]["flux"]
 
 
 def test_a_week_begins_on_thursday_without_an_offset_that_a_restart_would_drop():
