@@ -22,6 +22,7 @@ from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.datasets import downsampling
 from dbfleet_lab.datasets.downsampling import LONGEST, NOT_PLAIN, PLAIN, SETTLED
 from dbfleet_lab.loopback.influxd import Influxd
+from dbfleet_lab.shell import wait_until
 
 pytestmark = needs_real_servers
 
@@ -86,9 +87,8 @@ def test_twins_a_rollback_and_a_second_conversion(fleet: Callable[..., Any], tmp
 
         back = verified(one.roll_back())
         assert not back.findings("metadata-since"), back.text
-        resumed_at = int(time.time())
-        time.sleep(10)
-        assert one.client().query(f"SELECT * FROM average_passengers WHERE time > {resumed_at}s", db="transportation")
+        later = f"SELECT * FROM average_passengers WHERE time > {int(time.time())}s"
+        wait_until("the queries run again", lambda: one.client().query(later, db="transportation"), 60)
 
         killed = one.start()
         killed.wait_until("the verification", lambda: is_in(killed, step("influxdb2.make_up_tasks")))

@@ -177,8 +177,9 @@ class Script:
     def _comparison(self, comparison: Comparison, column: str) -> str:
         value = comparison.value
         operator = "==" if comparison.operator == "=" else comparison.operator
-        needs_tag = operator == "==" and value != ""
-        if not self._schema.is_field(comparison) and not needs_tag:
+        # Flux leaves a plain comparison to the storage engine, for which the name $ stands for the value.
+        is_plain = operator == "==" and value != "" and comparison.name != "$"
+        if not self._schema.is_field(comparison) and not is_plain:
             column = f'(if exists {column} then {column} else "")'
         if isinstance(value, Pattern):
             return f"{column} {operator} {_regexp(value)}"
