@@ -24,6 +24,7 @@ from .. import _product_names
 from .._errors import split_remedy
 from .._host import change_record, journal, lock, restart_record, run_state
 from .._host.store import read_json
+from .._influxdb.schedule.replacements import Replacements
 from .._verdict import objection
 
 OPEN = {
@@ -76,6 +77,8 @@ def _unverified(state_dir, state, accept):
         is_earlier_attempt = "~" in name
         if is_earlier_attempt or read_json(os.path.join(backup, "accepted.json")):
             continue
+        if _lacks_tasks(backup):
+            yield "the change {0} has not created the tasks for its continuous queries yet".format(name)
         verification = os.path.join(backup, "proved.json")
         if _is_legacy_rollback(backup):
             # Such a rollback leaves no proved.json, so only the journal has its result.
@@ -89,6 +92,15 @@ def _unverified(state_dir, state, accept):
             if message:
                 problem, _remedy = split_remedy(message)
                 yield "the change {0} is not fully verified: {1}".format(name, problem)
+
+
+def _lacks_tasks(backup):
+    # type: (str) -> bool
+    """Return whether a conversion that is in effect has verified tasks which only its backup has."""
+    record = Replacements(backup)
+    if not record.tasks or record.is_finished:
+        return False
+    return bool(read_json(os.path.join(backup, "conversion.json")).get("phase") == "converted")
 
 
 def _is_legacy_rollback(backup):

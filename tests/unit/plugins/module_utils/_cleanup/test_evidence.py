@@ -134,3 +134,14 @@ def test_only_shards_count_as_live_data(tmpdir, path, findings):
     node.write(BACKUP + "/snapshots/9/manifest.json", {"dirs": {"data": node.path("disk")}, "shards": {"db/rp/1": {}}})
     node.write("disk/" + path, {})
     assert finding_ids(node) == findings
+
+
+@pytest.mark.parametrize(
+    ("phase", "is_finished", "blocks"),
+    [("converted", False, True), ("converted", True, False), ("returned", False, False)],
+)
+def test_a_backup_is_kept_until_its_tasks_are_created(tmpdir, phase, is_finished, blocks):
+    node = Node(tmpdir)
+    node.write(BACKUP + "/conversion.json", {"phase": phase})
+    node.write(BACKUP + "/tasks.json", {"format": 1, "tasks": [{"name": "hourly"}], "is_finished": is_finished})
+    assert any("tasks" in reason for reason in blockers.find(node.path("state"), [])) == blocks
