@@ -39,8 +39,8 @@ EXAMPLES = r"""
 - name: Verify the data after an upgrade
   dbfleet.upgrade.influxdb_data_verify:
     backup_dir: /var/lib/dbfleet/backup/influxdb-1.8.10-1.12.4
-    username: "{{ admin_user | default(omit) }}"
-    password: "{{ admin_password | default(omit) }}"
+    username: admin
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
   become: true
   register: verified
 

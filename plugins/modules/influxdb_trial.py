@@ -194,8 +194,8 @@ EXAMPLES = r"""
     run_id: before-1.12.4
     package: /var/tmp/influxdb_1.12.4_amd64.deb
     memory_limit: 8192
-    username: "{{ admin_user | default(omit) }}"
-    password: "{{ admin_password | default(omit) }}"
+    username: admin
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
   become: true
   register: trial
 

@@ -310,6 +310,7 @@ def test_state_of_a_node_never_touched(tmp_path):
         dict.fromkeys(["container", "lock", "swap", "installation", "join", "journal"]),
         exists=False,
         backups=[],
+        downgrades=[],
         unproved=[],
     )
     assert run_state.state(str(tmp_path / "none")) == dict(
@@ -350,6 +351,7 @@ def test_state_reports_what_is_there(tmp_path):
         "join": None,
         "journal": {"entries": 2, "last": {"n": 2}},
         "backups": ["b1", "b2"],
+        "downgrades": [],
         "unproved": [],
         "service_unverified": False,
         "backfill_pending": False,
