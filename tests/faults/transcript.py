@@ -17,7 +17,7 @@ _FAILED_START = re.compile("the service (failed|exited|is in a crash loop)")
 _OBJECT_ID = re.compile(r"\b[0-9a-f]{16}\b")
 _PHASE = re.compile(r"\S+ {2,}\w+ +(ok|failed)\b")
 _EXAMPLE = re.compile(r" \(example from \S+; the others vary\)")
-_AMOUNT = re.compile(r"\d(?:[\d.,]*\d)?(?: min \d+)?(?: (?:bytes|[kM]i?B|m?s|seconds?|minutes?)\b)?")
+_AMOUNT = re.compile(r"\d(?:[\d.,]*\d)?(?: min \d+(?= s\b))?(?: (?:bytes|[kM]i?B|m?s|min|seconds?|minutes?)\b)?")
 
 
 def of_runs(outputs, directories):
