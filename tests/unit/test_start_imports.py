@@ -42,6 +42,7 @@ def loaded_by(name):
         ("modules.influxdb_data_check", "_influxdb.verify.check", {"_service", "_packages", "_influxdb.observe"}),
         ("modules.influxdb_data_verify", "_influxdb.verify.verify", {"_service", "_packages", "_influxdb.server"}),
         ("modules.fleet_calls_influxdb", "_operations.calls", {"_influxdb", "_swap", "_service", "_packages"}),
+        ("plugin_utils._engine.role", "_restore.records", {"_restore.host", "_influxdb.conversion.missed_runs"}),
         ("modules.influxdb_trial", "_influxdb.trial.control", {"_packages", "_influxdb.trial.worker"}),
     ],
 )

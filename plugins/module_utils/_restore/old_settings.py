@@ -28,7 +28,7 @@ from .._runtime.view import is_small_file
 from . import listing
 from .certificates import CERTIFICATE, hosts_of
 from .procedure import Work  # noqa: F401
-from .records import OldSetting  # noqa: F401
+from .records import OldSetting, remedy_for  # noqa: F401
 from .relocation import MACHINE, has_lost_address, is_elsewhere, responded_elsewhere
 from .server_files import container_description
 
@@ -79,12 +79,6 @@ def require_startable(work):
         places = [setting["place"] for setting in fatal]
         problem = "The server was not started, because these settings only work on the old machine: "
         raise FleetError(problem + name_list(places, len(places)), remedy=remedy_for(fatal), reason="settings")
-
-
-def remedy_for(fatal):
-    # type: (t.Sequence[OldSetting]) -> str
-    """Return how to change some fatal settings."""
-    return " and ".join(sorted({setting["change"] for setting in fatal}))
 
 
 def _has_moved(manifest):

@@ -159,6 +159,14 @@ Earlier = t.TypedDict(
     total=False,
 )
 """A finished restore that the run would repeat or replace. See serving.py."""
+# The values of its condition
+SERVED = "served"
+DOWN = "down"
+INCOMPLETE = "incomplete"
+UNKNOWN = "unknown"
+SUPERSEDED = "superseded"
+GONE = "gone"
+
 OldSetting = t.TypedDict("OldSetting", {"place": str, "change": str})
 ExpiredCertificate = t.TypedDict("ExpiredCertificate", {"path": str, "time": float})
 Files = t.TypedDict(
@@ -236,3 +244,9 @@ Outlook = t.TypedDict(
     },
     total=False,
 )
+
+
+def remedy_for(fatal):
+    # type: (t.Sequence[OldSetting]) -> str
+    """Return how to change some fatal settings."""
+    return " and ".join(sorted({setting["change"] for setting in fatal}))

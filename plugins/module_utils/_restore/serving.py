@@ -25,14 +25,7 @@ from .._swap.places import LOST_AND_FOUND
 from . import history
 from .host import Host  # noqa: F401
 from .record import Record  # noqa: F401
-from .records import Backup, Earlier  # noqa: F401
-
-SERVED = "served"
-DOWN = "down"
-INCOMPLETE = "incomplete"
-UNKNOWN = "unknown"
-SUPERSEDED = "superseded"
-GONE = "gone"
+from .records import DOWN, GONE, INCOMPLETE, SERVED, SUPERSEDED, UNKNOWN, Backup, Earlier  # noqa: F401
 
 
 def finished_restore(backup, record, host, is_drill, accept):

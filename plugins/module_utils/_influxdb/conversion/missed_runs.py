@@ -27,14 +27,13 @@ from ..._errors import FleetError, problem_of
 from ..schedule.backfill import BACKFILLED, MAX_FAILURES, NOT_MISSING, SCHEDULER_LAG, TIME_LIMIT, is_same
 from ..schedule.continuous import ContinuousQuery
 from ..schedule.job import MAX_VALUES, TOO_LARGE, Place, may_overlap  # noqa: F401 (Place is read by type comments)
+from ..schedule.replacements import RANGE
 from ..schedule.tasks import rfc3339
 from ..v2.store import POLICY
 from . import task_values
 
 WRITE = u"    |> to("
 """Begins each line of a translation that writes. A name in a translation never has a line break."""
-RANGE = u"range(start: START, stop: STOP)"
-"""Stands for the time range in the query for a task's output."""
 
 
 class MissedRuns(object):

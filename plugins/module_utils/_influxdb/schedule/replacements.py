@@ -26,6 +26,8 @@ from ..._host.store import read_json, write_json
 
 NAME = "tasks.json"
 FORMAT = 1
+RANGE = u"range(start: START, stop: STOP)"
+"""Stands for the time range in the query for a task's output."""
 
 
 class Replacements(object):

@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ....module_utils._restore.old_settings import remedy_for
-from ....module_utils._restore.records import OldSetting
+from ....module_utils._restore.records import OldSetting, remedy_for
 from ..._records import Finding
 from ..._report.formatting import names
 from .scope import Restore

@@ -11,8 +11,7 @@ still serve the restored data, there is nothing to do, and if it is gone on all,
 from __future__ import annotations
 
 from ....module_utils._backup.order import rank_of
-from ....module_utils._restore.records import Earlier
-from ....module_utils._restore.serving import DOWN, INCOMPLETE, SERVED, SUPERSEDED, UNKNOWN
+from ....module_utils._restore.records import DOWN, INCOMPLETE, SERVED, SUPERSEDED, UNKNOWN, Earlier
 from ..._node.checks import finding
 from ..._records import Finding
 from ..._report.formatting import timestamp

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import shlex
 
-from .....module_utils._restore.products.influxdb1 import statement
+from .....module_utils._restore.products.influxdb.duration import statement
 from .....module_utils._restore.records import Policy
 from .product import Product
 

@@ -21,7 +21,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator
 
 from .....module_utils._errors import FleetError
-from .....module_utils._influxdb.conversion.missed_runs import RANGE
+from .....module_utils._influxdb.schedule.replacements import RANGE
 from .....module_utils._influxdb.v2 import flux
 from .parse import Call, Comparison, Condition, Junction, Pattern, PlainQuery, comparisons
 from .schema import Schema
