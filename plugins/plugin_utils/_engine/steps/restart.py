@@ -19,6 +19,7 @@ from ..._products.registry import BY_ROLE
 from ..._records import Facts
 from ..._steps.modules import NODE_START_INFO
 from . import container
+from .change import queue_unwritten_start
 from .handback import node_record
 
 
@@ -103,6 +104,9 @@ def _has_unfinished_change(fleet: Fleet) -> bool:
 
 
 def stop_for_hook(fleet: Fleet) -> None:
+    queue_unwritten_start(
+        fleet
+    )  # this is the first step of the phase for some products, and that entry checks the lock
     _restarter(fleet).stop_for_hook(BY_ROLE[fleet.role].scope(fleet.host))
 
 

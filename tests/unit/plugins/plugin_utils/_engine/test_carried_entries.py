@@ -4,11 +4,13 @@
 
 """The journal entries that reach the node together with the work that they record."""
 
+from types import SimpleNamespace
+
 import pytest
 from ansible.errors import AnsibleConnectionFailure
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import change, health
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import change, health, restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
@@ -65,6 +67,16 @@ def test_a_phase_does_nothing_on_a_node_whose_lock_is_lost():
     with pytest.raises(FleetError, match="The lock was taken"):
         begin(fleet)
     assert set(modules.names) == {"node_journal"} and fleet.lock_lost
+
+
+def test_a_restart_stops_no_server_whose_lock_is_lost(monkeypatch):
+    fleet, modules = node(LOST, fleet_phase="restart", fleet_phase_entered="baseline")
+    restarter = SimpleNamespace(stop_for_hook=lambda db: db.host.attempt("node_record"))
+    monkeypatch.setattr(restart, "_restarter", lambda _fleet: restarter)
+    change.enter_phase(fleet)
+    with pytest.raises(FleetError, match="The lock was taken"):
+        restart.stop_for_hook(fleet)
+    assert set(modules.names) == {"node_journal"}
 
 
 def test_the_work_waits_for_a_locked_package_manager():
