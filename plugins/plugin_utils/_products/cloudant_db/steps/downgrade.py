@@ -19,7 +19,7 @@ from ...._records import Facts, Finding
 from ...._records.couchdb import Trial
 from ...._steps.modules import CLOUDANT_TRIAL
 from .. import compatibility, erlang_gap, formats
-from ..health import of_cluster
+from ..health import excused, of_cluster
 from ..scope import CloudantDb
 
 
@@ -56,7 +56,7 @@ def stage_downgrade(db: CloudantDb) -> None:
     """Stage both packages, record what the rollback expects of an upgrade, and try the old version."""
     fleet = db.fleet
     cluster = db.query_cluster(security=True)
-    require_no_blockers(fleet, of_cluster(cluster))
+    require_no_blockers(fleet, of_cluster(cluster, excused(db.node, db.host.hostvars)))
     notes = {
         "cluster.json": json.dumps(formats.record(cluster)),
         posixpath.join("files", db.etc_dir.lstrip("/"), "default.ini"): db.candidate.get("defaults") or "",
