@@ -187,7 +187,7 @@ def test_a_node_can_be_inspected_without_a_plan_but_not_changed():
 def begins_with_a_step(path):
     task = load(path)[0]
     if imported := task.get("ansible.builtin.import_tasks"):
-        return begins_with_a_step(path.with_name(imported))
+        return begins_with_a_step(path.parent / imported)
     return "dbfleet.upgrade.fleet_step" in task and "when" not in task
 
 
