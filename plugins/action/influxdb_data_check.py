@@ -12,7 +12,7 @@ from pathlib import Path
 
 from ..module_utils._host.progress import speed
 from ..module_utils._host.store import replace
-from ..module_utils._influxdb.verify.job import EARLIER_RUN
+from ..module_utils._influxdb.verify.checkpoint import EARLIER_RUN
 from ..plugin_utils._ansible.follower import ResumingAction
 from ..plugin_utils._records import Result
 from ..plugin_utils._report.progress import format_progress

@@ -22,6 +22,7 @@ import re
 
 from . import _annotations as t  # noqa: F401
 
+ACCEPT_FUTURE = "future-points"
 ACCEPT_PARTIAL = "verification-partial"
 
 RESTORED = "restored snapshot"

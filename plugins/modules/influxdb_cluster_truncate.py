@@ -71,7 +71,8 @@ import time
 from ..module_utils import _annotations as t  # noqa: F401
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.cluster.changes import AdminMetaNode, spec
-from ..module_utils._influxdb.cluster.truncation import ACCEPT_FUTURE, truncate
+from ..module_utils._influxdb.cluster.truncation import truncate
+from ..module_utils._verdict import ACCEPT_FUTURE
 
 SPEC = spec(
     delay={"type": "int", "default": 60},

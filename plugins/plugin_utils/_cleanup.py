@@ -16,7 +16,7 @@ from collections.abc import Mapping, Sequence
 
 from ansible.errors import AnsibleError
 
-from ..module_utils._cleanup import former_formats
+from ..module_utils._cleanup import former_formats_terms
 from ..module_utils._errors import FleetError
 from ..module_utils._product_names import COUCHDB, how_to_choose, labels
 from ..module_utils._version_rules.couchdb import READS_BOTH
@@ -135,8 +135,8 @@ def remove(cleanup: Cleanup) -> Facts:
     if host.check_mode:
         if not needed_by:
             return {"lines": []}
-        reason = former_formats.NEEDED.format(names(needed_by))
-        return {"lines": [f"A real run keeps {former_formats.NAME}: {reason}."]}
+        reason = former_formats_terms.NEEDED.format(names(needed_by))
+        return {"lines": [f"A real run keeps {former_formats_terms.NAME}: {reason}."]}
     login = _couchdb_login(cleanup)
     cleanup.result = host.call(NODE_CLEANUP, former_formats_needed_by=needed_by, **login, **cleanup.options)
     return {"lines": cleanup_listing(cleanup.result, is_dry_run=False)}
@@ -184,7 +184,7 @@ def _needs_former_formats(survey: CleanupResult, is_cleaned_too: bool) -> bool:
 
 
 def _has_setting(entries: Sequence[CleanupEntry]) -> bool:
-    return any(entry["kind"] == former_formats.KIND for entry in entries)
+    return any(entry["kind"] == former_formats_terms.KIND for entry in entries)
 
 
 CLEANUP = Role("cleanup", Cleanup, (measure, survey_peer, remove))

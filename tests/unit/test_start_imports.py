@@ -42,13 +42,19 @@ def loaded_by(name):
         ("modules.influxdb_data_check", "_influxdb.verify.check", {"_service", "_packages", "_influxdb.observe"}),
         ("modules.influxdb_data_verify", "_influxdb.verify.verify", {"_service", "_packages", "_influxdb.server"}),
         ("modules.fleet_calls_influxdb", "_operations.calls", {"_influxdb", "_swap", "_service", "_packages"}),
-        ("plugin_utils._engine.role", "_restore.records", {"_restore.host", "_influxdb.conversion.missed_runs"}),
         ("modules.influxdb_trial", "_influxdb.trial.control", {"_packages", "_influxdb.trial.worker"}),
     ],
 )
 def test_a_module_loads_only_what_every_call_needs(module, needed, unwanted):
     loaded = loaded_by(module)
     assert needed in loaded
+    assert loaded & unwanted == set()
+
+
+def test_the_controller_compiles_no_large_part_of_the_nodes_code_for_a_constant():
+    loaded = loaded_by("plugin_utils._engine.role")
+    assert "_restore.records" in loaded
+    unwanted = {"_restore.host", "_cleanup.leftovers", "_influxdb.conversion.missed_runs", "_influxdb.verify.job"}
     assert loaded & unwanted == set()
 
 

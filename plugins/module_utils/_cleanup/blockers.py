@@ -100,7 +100,7 @@ def _lacks_tasks(backup):
     record = Replacements(backup)
     if not record.tasks or record.is_finished:
         return False
-    return bool(read_json(os.path.join(backup, "conversion.json")).get("phase") == "converted")
+    return bool(read_json(os.path.join(backup, change_record.CONVERSION)).get("phase") == "converted")
 
 
 def _is_legacy_rollback(backup):

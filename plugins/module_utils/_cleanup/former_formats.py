@@ -30,10 +30,9 @@ from .._product_names import COUCHDB
 from .._release import number
 from .._runtime.layout import Layout
 from . import container, leftovers
+from .former_formats_terms import KIND, NAME, NEEDED
 
-NAME = "00-dbfleet-rollback.ini"
 DEFAULT_ETC = "/opt/couchdb/etc"
-KIND = "setting"
 OWN_LINES = (
     "write_xxhash_checksums = false",
     "upgrade_hash_on_auth = false",
@@ -41,8 +40,6 @@ OWN_LINES = (
     "iterations = 10",
 )
 EMPTIED_TEXT = b"; Emptied by dbfleet.upgrade. Delete this file only while CouchDB is stopped.\n"
-ADVICE = "It keeps the weak password hashing of CouchDB 3.3 for a rollback. To end that, run cleanup on all members"
-NEEDED = "{0} may run or roll back to CouchDB 3.3 or earlier. Upgrade all members, and run cleanup on them together"
 EDITED = "it has settings of yours. Move them to another file in local.d, and run cleanup again"
 
 

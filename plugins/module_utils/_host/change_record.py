@@ -39,6 +39,8 @@ NEVER_RAN = "never-ran"
 """In a swap's backup: the upgrade was rolled back before the new version had started."""
 PHASES = {"swapped": APPLIED, "restored": UNDONE}
 """By the outcome of a swap. Any other outcome leaves the change in the phase BEGUN."""
+CONVERSION = "conversion.json"
+"""In the backup directory of a conversion to InfluxDB 2."""
 MOVED_KEYS = ("old", "new", "time", "buckets")
 MARKERS = {
     "cloudant_db": "maintenance.json",
@@ -73,7 +75,7 @@ def read(state_dir):
             change["is_downgrade"] = True
         elif os.path.isdir(os.path.join(backup_dir, "swap")):  # an upgrade of ours has the same id now
             change.pop("is_downgrade", None)
-        conversion = read_json(os.path.join(backup_dir, "conversion.json"))
+        conversion = read_json(os.path.join(backup_dir, CONVERSION))
         if "time" in conversion:
             change["moved"] = {key: conversion[key] for key in MOVED_KEYS if key in conversion}
     return record

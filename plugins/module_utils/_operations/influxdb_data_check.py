@@ -11,6 +11,7 @@ __metaclass__ = type
 from .. import _annotations as t  # noqa: F401
 from .._influxdb.verify import job
 from .._influxdb.verify.check import Check
+from .._influxdb.verify.checkpoint import EARLIER_RUN
 from .._influxdb.verify.file_check import FileCheck
 
 ARGUMENTS = dict(
@@ -42,7 +43,7 @@ def _survey(params, check_mode):
 def _is_first_call(resume):
     # type: (t.Optional[str]) -> bool
     """Return whether this call starts a check, or takes up the checkpoint of an earlier run."""
-    return not resume or resume.startswith(job.EARLIER_RUN)
+    return not resume or resume.startswith(EARLIER_RUN)
 
 
 def execute(params, check_mode):

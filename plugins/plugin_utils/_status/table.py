@@ -10,7 +10,7 @@ import textwrap
 from collections import Counter
 from collections.abc import Sequence
 
-from ...module_utils._cleanup import former_formats
+from ...module_utils._cleanup import former_formats_terms
 from ...module_utils._errors import name_list
 from ...module_utils._runtime.health import HEALTHY, STARTING
 from ...module_utils._text import plural
@@ -78,8 +78,8 @@ def _notes(node: Status) -> list[str]:
     notes.append(node.get("route_note", ""))
     leftovers = []
     for leftover in node.get("footprint", ()):
-        if leftover["name"].endswith(former_formats.NAME):
-            notes.append(f"Still there: {leftover['name']}. {former_formats.ADVICE}")
+        if leftover["name"].endswith(former_formats_terms.NAME):
+            notes.append(f"Still there: {leftover['name']}. {former_formats_terms.ADVICE}")
         else:
             leftovers.append(leftover["name"])
     if leftovers:

@@ -18,6 +18,7 @@ __metaclass__ = type
 
 from ... import _annotations as t
 from ..._errors import FleetError, name_list
+from ..._verdict import ACCEPT_FUTURE
 from ..api.metadata import INTERNAL
 from ..api.selection import within_limits
 from ..api.timestamps import BILLION, format_time, parse_time
@@ -29,8 +30,6 @@ from .routing import groups_of
 
 Params = t.Dict[str, t.Any]
 Shard = t.Dict[str, t.Any]
-
-ACCEPT_FUTURE = "future-points"
 
 
 def truncate(params, connect, check_mode, now, data_nodes=DataNodes):

@@ -33,7 +33,7 @@ import time
 from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, name_list, problem_of
 from ..._host import files, links, procfs
-from ..._host.change_record import old_copy_was_written
+from ..._host.change_record import CONVERSION, old_copy_was_written
 from ..._host.mounts import Mounts
 from ..._host.paths import free_space, list_dir, matches, os_path, path_text
 from ..._host.store import read_json, write_json
@@ -47,7 +47,7 @@ from ..storage import reindex
 from ..v2 import metastore, queues, store
 from . import guard, losses, metadata_conversion, shards, upgrade_command
 
-RECORD = "conversion.json"
+RECORD = CONVERSION
 FORMAT = 1
 PLACEHOLDER = (
     b"The data of InfluxDB 1.x is not converted yet. This file keeps 2.x from starting empty. Run the upgrade again.\n"

@@ -26,6 +26,9 @@ from ..formats.meta_file import parse_metastore, password_hashes, shards_of
 from .completeness import object_name, shard_name
 from .stored_metadata import to_api_metadata
 
+MIGRATION_STEP = "metastore"
+"""The step of a swap that restores a backup."""
+
 Shard = t.Tuple[str, str, int]
 Key = t.Tuple[str, ...]
 """The kind and the names of an object."""

@@ -25,7 +25,7 @@ from ..._text import plural
 from ..formats.meta_file import content_of, load, metastore_in, parse_metastore, shards_of
 from ..metastore.backup import META_DB, RAFT
 from ..metastore.completeness import shards_on_disk
-from ..metastore.effects import Disk, Effects, is_blank, is_foreign
+from ..metastore.effects import MIGRATION_STEP, Disk, Effects, is_blank, is_foreign
 from ..metastore.restore import Restore, refuse_cluster, refuse_stale
 from ..metastore.source import Source
 from ..storage.shard_conversion import Conversion
@@ -107,7 +107,7 @@ class Shards(DataChange):
 class Metastore(DataChange):
     """The metastore migration. params is node_swap's option metastore, and directory receives the original state."""
 
-    step = "metastore"
+    step = MIGRATION_STEP
 
     def __init__(self, params, directory, run_command, clock):
         # type: (dict[str, t.Any], str, t.Callable[..., t.Any], t.Callable[[], float]) -> None

@@ -44,6 +44,7 @@ from ..snapshot import snapshot
 from ..snapshot.options import FILE_OPTIONS
 from ..v2 import api2, store
 from . import catalog, rounds, tag_control, tag_index
+from .checkpoint import EARLIER_RUN
 from .index_files import IndexFiles
 from .task import Paused, Task
 
@@ -61,8 +62,6 @@ ARGUMENTS.update(node_client.ARGUMENTS)
 ARGUMENTS.update(workers.ARGUMENTS)
 ARGUMENTS.update(FILE_OPTIONS)
 
-EARLIER_RUN = "checkpoint:"
-"""Begins the option resume if an interrupted run left that state."""
 STATE_FORMAT = 4
 """Raise it when the memos or results change, so that the checkpoint of an earlier release is not continued."""
 SUBJECT_OPTIONS = ("level", "timeout", "backup_dir", "data_dir", "wal_dir", "query_all", "trial_follows", "only")

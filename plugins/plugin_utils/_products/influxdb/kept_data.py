@@ -9,7 +9,7 @@ Only a swap restores the snapshot, and such a node gets none. The run would othe
 
 from __future__ import annotations
 
-from ....module_utils._influxdb.conversion.conversion import RECORD
+from ....module_utils._host.change_record import CONVERSION
 from ..._node.changes import read_note
 from ..._node.checks import finding
 from ..._records import Finding
@@ -30,7 +30,7 @@ def check_kept_data(db: InfluxServer) -> list[Finding]:
 
 
 def _has_kept_data(db: InfluxServer, backup_dir: str) -> bool:
-    if conversion := read_note(db.host.slurp(f"{backup_dir}/{RECORD}")):
+    if conversion := read_note(db.host.slurp(f"{backup_dir}/{CONVERSION}")):
         return not conversion.get("discarded")
     snapshot = db.host.call(INFLUXDB_SNAPSHOT_INFO, backup_dir=backup_dir, **db.directories, check_restore=True)
     return snapshot["is_due"] or not snapshot["taken"]

@@ -13,9 +13,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ....module_utils._errors import FleetError, name_list
-from ....module_utils._influxdb.cluster.truncation import ACCEPT_FUTURE
 from ....module_utils._text import plural
-from ....module_utils._verdict import ACCEPT_PARTIAL
+from ....module_utils._verdict import ACCEPT_FUTURE, ACCEPT_PARTIAL
 from ..._records import Facts
 from ..._report.formatting import size
 from .inventory import data_nodes, members_of

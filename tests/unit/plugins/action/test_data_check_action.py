@@ -9,7 +9,7 @@ from ansible.errors import AnsibleConnectionFailure
 
 from ansible_collections.dbfleet.upgrade.plugins.action import influxdb_data_check, influxdb_trial
 from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_data_check import Checkpoint
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.job import EARLIER_RUN
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.checkpoint import EARLIER_RUN
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import run_action
 
 PROGRESS = {"shards_total": 2, "shards_done": 0, "bytes_total": 4096, "bytes_done": 1024, "series_done": 7}

@@ -11,8 +11,7 @@ from __future__ import annotations
 
 from .....module_utils._errors import FleetError, problem_of
 from .....module_utils._evidence import unknown
-from .....module_utils._influxdb.metastore.effects import is_blank
-from .....module_utils._influxdb.swap.data_changes import Metastore
+from .....module_utils._influxdb.metastore.effects import MIGRATION_STEP, is_blank
 from ...._records import Finding
 from ...._records.node import Change
 from ..node import has_raft
@@ -41,7 +40,7 @@ def check_unfinished(db: InfluxDB, change: Change) -> None:
     try:
         db.fleet.findings += _losses(db, change["id"], change["source"])
     except FleetError as error:
-        if swap.get("step") != Metastore.step:  # a migration that was cut off leaves half a file
+        if swap.get("step") != MIGRATION_STEP:  # a migration that was cut off leaves half a file
             db.fleet.findings += [_unchecked(db, change["source"], problem_of(error))]
 
 
