@@ -11,6 +11,7 @@ start (services/retention/service.go). A policy keeps the duration that the repl
 from __future__ import absolute_import, division, print_function
 
 from .. import _annotations as t  # noqa: F401
+from .._influxdb.api.query import quote
 from .records import Forecast, Policy, ServerState, Shard  # noqa: F401
 
 __metaclass__ = type
@@ -48,6 +49,14 @@ def forecasts(restored, former, now, keeps_expired):
 def lengthened(found):
     # type: (list[Forecast]) -> list[Forecast]
     return [forecast for forecast in found if forecast["duration"] != forecast["policy"]["duration"]]
+
+
+def statement(policy, duration):
+    # type: (Policy, int) -> str
+    """Return the InfluxQL that gives a policy a duration. The node sends it, and the controller prints it."""
+    length = "INF" if duration == INFINITE else "{0}s".format(duration)
+    names = (quote(policy["policy"]), quote(policy["database"]))
+    return u"ALTER RETENTION POLICY {0} ON {1} DURATION ".format(*names) + length
 
 
 def _expired(policy, duration, moment):

@@ -29,10 +29,10 @@ from ..._swap.hooks import Hooks  # noqa: F401
 from ..._version_rules.influxdb import SUBSCRIBER_SWITCH, V2_PREFIX
 from .. import logins
 from ..records import Forecast, Login, Policy, ServerState  # noqa: F401
+from ..retention import statement
 from ..server_files import ServerFiles  # noqa: F401
 from ..variables import VariablePlace  # noqa: F401
 from .influxdb import hold, senders, temporary_server
-from .influxdb.duration import statement
 from .influxdb.product import TRUE, InfluxDB, check_interval, hooks_of_2x, policy_of, require_accepted, take_durations
 from .influxdb.senders import Sender  # noqa: F401
 from .influxdb2 import InfluxDB2

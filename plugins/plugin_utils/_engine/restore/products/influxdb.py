@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import shlex
 
-from .....module_utils._restore.products.influxdb.duration import statement
 from .....module_utils._restore.records import Policy
+from .....module_utils._restore.retention import statement
 from .product import Product
 
 
