@@ -63,10 +63,9 @@ class Certificates(object):
         self._other_files = sorted(set(self._texts) - set(self._pem_files))
 
         pairs = self._pairs()
-        sound = [pair for pair in pairs if self._is_sound(pair)]
-        sound_files = {path for pair in sound for path in pair}
+        self._sound = [pair for pair in pairs if self._is_sound(pair)]
+        sound_files = {path for pair in self._sound for path in pair}
         self._broken = [pair for pair in pairs if not sound_files.intersection(pair)]
-        self._sound = sound
 
     def _read(self, entries, data):
         # type: (t.Iterator[tuple[str, dict[str, t.Any]]], list[str]) -> None

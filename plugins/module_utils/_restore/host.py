@@ -20,7 +20,6 @@ from .._host.store import replace
 from .._influxdb.trial import raw_request
 from .._packages import staging
 from .._packages.package_manager import Installed
-from .._runtime.layout import is_below
 from .._swap import runtime
 from .._swap.control import Control
 from .._swap.journal import Store
@@ -201,7 +200,7 @@ class Host(object):
         own = [self._drop_ins, "/etc/init.d/" + stem]
         for directory in ("/etc/default/", "/etc/sysconfig/"):
             own += [directory + stem, directory + self._package["name"]]
-        if os.path.basename(path) == stem + ".service" or any(is_below(path, top) for top in own):
+        if os.path.basename(path) == stem + ".service" or listing.is_covered(path, own):
             return True
         name = self._installed_name()
         return bool(name) and os.path.isfile(path) and self.node.packages.brought(name, path)

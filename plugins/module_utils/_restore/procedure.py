@@ -20,9 +20,8 @@ import os
 import traceback
 
 from .. import _annotations as t  # noqa: F401
-from .._backup.job import is_full
 from .._backup.meter import Meter  # noqa: F401
-from .._errors import FleetError
+from .._errors import FleetError, is_full
 from .._host import duplicates
 from .._host.error_output import with_logged_error
 from .._host.paths import os_path

@@ -14,9 +14,8 @@ __metaclass__ = type
 import os
 
 from .. import _annotations as t  # noqa: F401
-from .._backup.job import is_full
 from .._backup.without_data import REBUILD
-from .._errors import FleetError
+from .._errors import FleetError, is_full
 from .._host import files, latest, run_state
 from .._host.duplicates import remove_if_empty
 from .._host.paths import path_text

@@ -29,7 +29,6 @@ from .._limits import CONFIGURATION
 from .._runtime.layout import Layout, is_below
 
 SCRIPT_ENVIRONMENTS = ("/etc/default/", "/etc/sysconfig/")
-MAX_LINKS = 40
 
 
 class ServerFiles(object):
@@ -135,11 +134,7 @@ class BackupFiles(ServerFiles):
         # type: (str) -> str
         return self._root + self.real_path(path)
 
-    def real_path(self, path):
-        # type: (str) -> str
-        return self._real_path(path, MAX_LINKS)
-
-    def _real_path(self, path, links_left):
+    def real_path(self, path, links_left=links.MAX_LINKS):
         # type: (str, int) -> str
         """Follow the links on a path as they were. An absolute link in the backup would lead to the node's file."""
         real = os.sep
@@ -149,7 +144,7 @@ class BackupFiles(ServerFiles):
             if not target and os.path.islink(self._root + real):
                 target = os.readlink(self._root + real)
             if target and links_left:
-                real = self._real_path(os.path.join(os.path.dirname(real), target), links_left - 1)
+                real = self.real_path(os.path.join(os.path.dirname(real), target), links_left - 1)
         return real
 
 
