@@ -9,7 +9,7 @@ from __future__ import annotations
 from ....module_utils._errors import FleetError
 from ..._products.influxdb_enterprise.steps import cluster_restore
 from ..._records import Finding
-from . import common, machine, wording
+from . import common, drill, machine, wording
 from .procedure import Procedure
 from .scope import Restore
 
@@ -28,10 +28,9 @@ def check(node: Restore) -> None:
 
 def refuse_drill(node: Restore) -> None:
     if node.wants_drill:
-        raise FleetError(
-            "No drill is possible. InfluxDB Enterprise is restored into its running cluster, which cannot be held",
+        raise drill.refusal(
+            "InfluxDB Enterprise is restored into its running cluster, which cannot be held",
             remedy="unset fleet_restore_drill, and use a cluster that cannot reach the original's peers",
-            reason="drill",
         )
 
 
@@ -43,10 +42,6 @@ def reach(node: Restore, state: str) -> None:
     if state == "replaced":
         cluster_restore.restore(node, node.found)
     node.steps += [state]
-
-
-def prepare(node: Restore) -> None:
-    reach(node, "prepared")
 
 
 def already_done(node: Restore) -> str:
@@ -63,7 +58,7 @@ PROCEDURE = Procedure(
     requirements=[common.require_same_choice, refuse_drill],
     needs_decisions=common.loses_data,
     decisions=[loss, common.about_backup],
-    preparation=[prepare, common.take_turn],
+    preparation=[lambda node: reach(node, "prepared"), common.take_turn],
     follow_up=[],
     subject=wording.subject,
     success=wording.success,
