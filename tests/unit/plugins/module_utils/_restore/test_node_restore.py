@@ -78,7 +78,6 @@ class Anything(object):
 class Plain(Product):
     """Leaves the records in the state directory as CouchDB does."""
 
-    can_rebuild = True
     end_changes = vars(CouchDB)["end_changes"]
 
 
@@ -659,15 +658,18 @@ def test_a_mount_point_without_room_beside_it(tmpdir, monkeypatch):
 
 def test_the_ballast_lets_a_step_be_recorded_on_a_full_disk(tmpdir, monkeypatch):
     server = Server(tmpdir)
+    refused = []
 
     def write(path, value, durable):
         if path.endswith("restore.json") and server.state.join("configuration.dbfleet-restore/ballast").exists():
+            refused.append(path)
             raise OSError(errno.ENOSPC, "No space left on device")
         write_json(path, value)
 
-    monkeypatch.setattr(record, "write_json", write)
+    monkeypatch.setattr(record.latest, "write_json", write)
     server.restore()
     server.assert_restored()
+    assert refused
 
 
 def test_the_state_during_and_after_a_restore(tmpdir):
