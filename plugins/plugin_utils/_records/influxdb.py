@@ -92,7 +92,7 @@ class Translations(TypedDict):
 
 
 class CreatedTasks(ModuleResult, total=False):
-    """The result of influxdb2_tasks. All are empty if an earlier run has created the tasks."""
+    """The result of influxdb2_tasks. If an earlier run has created the tasks, it has only stopped."""
 
     created: list[str]
     stopped: list[StoppedQuery]

@@ -38,10 +38,11 @@ def create_tasks(params, check_mode):
     # type: (dict[str, t.Any], bool) -> dict[str, t.Any]
     """Return the result of influxdb2_tasks."""
     backup_dir = os_path(params["backup_dir"])
-    is_converted = conversion.read_record(backup_dir).get("phase") == conversion.CONVERTED
-    is_pending = is_converted and Replacements(backup_dir).is_pending()
-    if not is_pending or check_mode:
-        return dict(Account().sentences(), changed=is_pending, created=[], stopped=[])
+    if conversion.read_record(backup_dir).get("phase") != conversion.CONVERTED:
+        return dict(Account().sentences(), changed=False, created=[], stopped=[])
+    record = Replacements(backup_dir)
+    if not record.is_pending() or check_mode:
+        return dict(Account().sentences(), changed=record.is_pending(), created=[], stopped=record.stopped)
     return catch_up.run_alone(params, lambda policy: _take_over(params, backup_dir, policy))
 
 

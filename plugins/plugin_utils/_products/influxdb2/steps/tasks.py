@@ -10,6 +10,7 @@ phase verify creates them last. So nothing here runs while the server is down.
 
 from __future__ import annotations
 
+import posixpath
 from collections.abc import Sequence
 
 from .....module_utils._evidence import not_checked
@@ -17,11 +18,13 @@ from .....module_utils._influxdb.schedule import replacements
 from ...._records import Facts, Finding, Result
 from ...._records.influxdb import ChangeInfo, CreatedTasks, Translations
 from ...._steps.modules import INFLUXDB2_TASKS
+from ...._versions import same
 from ...influxdb.steps import trial
 from ...influxdb.steps.catch_up import add_scheduled_work, backfill_options
 from ...influxdb.trial import trial_problem
 from ..downsampling import findings
 from ..downsampling.translate import stop, translate
+from ..node import SWAP_ID
 from ..scope import InfluxDB2
 
 SAVED = ("query", "database", "text", "name", "flux", "offset", "stored")
@@ -106,8 +109,15 @@ def create_later(db: InfluxDB2) -> None:
 
     def report(result: CreatedTasks) -> None:
         add_scheduled_work(db, result["made_up"], result["missed"])
-        new_texts = [entry for entry in findings.texts(result["stopped"]) if entry not in fleet.findings]
-        fleet.findings += [*findings.created(result["created"]), *new_texts]
+        fleet.findings += findings.created(result["created"])
+        # A retry replaces the report, so it names the stopped queries again. A later upgrade does not.
+        if result["created"] or _leads_to(posixpath.basename(backup_dir), fleet.plan_node["to"]):
+            fleet.findings += [entry for entry in findings.texts(result["stopped"]) if entry not in fleet.findings]
 
     options = {**backfill_options(db), "bolt_path": db.node["settings"]["bolt_path"], "token": db.token or None}
     db.host.call_later(INFLUXDB2_TASKS, report, backup_dir=backup_dir, **options)
+
+
+def _leads_to(change_id: str, version: str) -> bool:
+    match = SWAP_ID.match(change_id)
+    return bool(match and same(match["target"], version))

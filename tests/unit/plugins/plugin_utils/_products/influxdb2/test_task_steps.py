@@ -105,10 +105,10 @@ def test_a_task_without_a_good_result_of_the_trial_blocks_and_is_not_saved(resul
     assert (sorted(blocked(db)), saved(db, modules)) == (sorted(others), (verified, others))
 
 
-def resumed(result, **variables):
+def resumed(result, version="2.9.1", **variables):
     results = {"influxdb2_tasks": result, "influxdb_catch_up": WORK}
     db, modules = detected(inspected("2.9.1", [CONVERSION]), results, **variables)
-    db.fleet.plan_node = {**db.fleet.plan_node, "state": "nothing"}
+    db.fleet.plan_node = {**db.fleet.plan_node, "state": "nothing", "to": version}
     change.make_up_tasks(db)
     return db, modules
 
@@ -121,6 +121,13 @@ def test_a_later_run_creates_the_tasks_and_reports_the_stopped_queries():
         ("continuous-queries", ["odd"]),
     ]
     assert db.fleet.scheduled_work["made_up"] == CREATED["made_up"] + WORK["made_up"]
+
+
+@pytest.mark.parametrize(("version", "expected"), [(CONVERSION["id"].rpartition("-")[2], [["odd"]]), ("2.9.9", [])])
+def test_a_retry_of_a_finished_conversion_reports_the_stopped_queries_again(version, expected):
+    stopped = [{"query": "odd", "text": "SELECT mode(v)", "reason": "it is odd"}]
+    db, _modules = resumed({**CREATED, "created": [], "stopped": stopped}, version)
+    assert [one["subjects"] for one in db.fleet.findings] == expected
 
 
 def test_tasks_that_cannot_be_created_fail_the_node():
