@@ -62,6 +62,7 @@ def test_an_rpm_host_with_an_init_script(fleet, tmp_path):
     is_refused_then_resumed(fleet("--image", "centos6"), tmp_path)
 
 
+@archives.pytestmark
 def test_an_archive(fleet, tmp_path):
     one = fleet("--version", "none", influxdb_admin_user=ADMIN[0], influxdb_admin_password=ADMIN[1])
     archives.unpack(one, NODE, archives.pack(tmp_path, "influxdb", V1))

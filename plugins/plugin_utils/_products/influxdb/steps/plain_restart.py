@@ -41,7 +41,11 @@ OTHER_DIRECTORIES = (*HIDING, "owners-unchecked", METASTORE_LOST)
 def check_restart(db: InfluxDB) -> None:
     """Set the findings for the restart of 0.10 to 1.x."""
     node = db.node
-    health_findings = check(node, node["version"], (*AT_TARGET, "ownership", "measurement"))
+    subjects = [*AT_TARGET, "measurement"]
+    # The run that has stopped the server has checked the owners, and without systemd only a process shows its user.
+    if node["service"]["active"] or not restart.is_unfinished(db.fleet):
+        subjects.append("ownership")
+    health_findings = check(node, node["version"], subjects)
     health_findings += membership_findings(node)
     if node.get("shards"):
         health_findings += elsewhere_findings(node)
