@@ -22,7 +22,7 @@ from ..schedule import catch_up
 from ..schedule.backfill import SCHEDULER_LAG
 from ..schedule.losses import Losses
 from ..schedule.outages import BACKOFF_LIMIT, Account, Ledger, Outage
-from ..schedule.replacements import Replacements
+from ..schedule.replacements import UNFORESEEN, Replacements
 from ..schedule.tasks import Task, TaskServer
 from ..v2 import store
 from . import conversion, query_sources
@@ -70,9 +70,7 @@ def _match_final_queries(record, converted):
     record.stopped = [entry for entry in record.stopped if texts.get(entry["query"]) == entry["text"]]
     known = {entry["query"] for entry in record.tasks + record.stopped}
     for name in sorted(set(texts) - known):
-        record.stopped.append(
-            {"query": name, "text": texts[name], "reason": "it was created or changed during the run"}
-        )
+        record.stopped.append({"query": name, "text": texts[name], "reason": UNFORESEEN})
 
 
 def _backfill_and_create(params, record, converted, policy, account):

@@ -26,6 +26,8 @@ from ..._host.store import read_json, write_json
 
 NAME = "tasks.json"
 FORMAT = 1
+UNFORESEEN = "it was created or changed during the run"
+"""The reason of a stopped query about which the operator has not been asked."""
 RANGE = u"range(start: START, stop: STOP)"
 """Stands for the time range in the query for a task's output."""
 

@@ -11,8 +11,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from .....module_utils._errors import name_list
+from .....module_utils._errors import FleetError, name_list
 from .....module_utils._evidence import not_checked
+from .....module_utils._influxdb.schedule.replacements import UNFORESEEN
 from .....module_utils._text import plural
 from ...._node.checks import finding
 from ...._records import Facts, Finding
@@ -49,6 +50,15 @@ def blocker(stopped: Sequence[StoppedQuery]) -> list[Finding]:
     message = f"2.x does not run continuous queries, and these get no task: {reasons}"
     subjects = [entry["query"] for entry in stopped]
     return [finding(ID, "blocker", message, REMEDY, subjects=subjects), *texts(stopped)]
+
+
+def require_foreseen(stopped: Sequence[StoppedQuery], accepted: Sequence[str]) -> None:
+    """Raise FleetError for the queries that have stopped although preflight could not name them."""
+    names = [entry["query"] for entry in stopped if entry["reason"] == UNFORESEEN]
+    if names and ID not in accepted:
+        problem = f"These were created or changed during the run, and have no task: {name_list(names, NAMES_SHOWN)}"
+        remedy = f"convert again after the rollback; or write their tasks, and add {ID} to fleet_accept"
+        raise FleetError(problem, remedy=remedy, reason=ID)
 
 
 def texts(stopped: Sequence[StoppedQuery]) -> list[Finding]:

@@ -113,6 +113,7 @@ def create_later(db: InfluxDB2) -> None:
         # A retry replaces the report, so it names the stopped queries again. A later upgrade does not.
         if result["created"] or _leads_to(posixpath.basename(backup_dir), fleet.plan_node["to"]):
             fleet.findings += [entry for entry in findings.texts(result["stopped"]) if entry not in fleet.findings]
+            findings.require_foreseen(result["stopped"], fleet.accept)
 
     options = {**backfill_options(db), "bolt_path": db.node["settings"]["bolt_path"], "token": db.token or None}
     db.host.call_later(INFLUXDB2_TASKS, report, backup_dir=backup_dir, **options)

@@ -9,6 +9,7 @@ import json
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.replacements import UNFORESEEN
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2.steps import change, tasks
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._products.influxdb2.test_conversion import (
     FOUND,
@@ -128,6 +129,14 @@ def test_a_retry_of_a_finished_conversion_reports_the_stopped_queries_again(vers
     stopped = [{"query": "odd", "text": "SELECT mode(v)", "reason": "it is odd"}]
     db, _modules = resumed({**CREATED, "created": [], "stopped": stopped}, version)
     assert [one["subjects"] for one in db.fleet.findings] == expected
+
+
+def test_a_query_that_was_changed_during_the_run_fails_the_node_unless_it_is_accepted():
+    result = {**CREATED, "stopped": [{"query": "late", "text": "SELECT max(v)", "reason": UNFORESEEN}]}
+    with pytest.raises(FleetError, match="have no task: late"):
+        resumed(result)
+    db, _modules = resumed(result, fleet_accept=["continuous-queries"])
+    assert db.fleet.findings[-1]["subjects"] == ["late"]
 
 
 def test_tasks_that_cannot_be_created_fail_the_node():
