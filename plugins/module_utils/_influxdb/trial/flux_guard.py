@@ -151,7 +151,7 @@ def _check_name(name, scope):
         )
     is_whole_package = scope.get(name) in WHOLE_PACKAGES
     if scope.get(name) != VALUE and not is_whole_package:
-        raise _refusal(u"it uses " + name)
+        raise _refusal(u'it uses "{0}"'.format(name))
 
 
 def _check_member(node, scope):
@@ -160,7 +160,7 @@ def _check_member(node, scope):
     if package not in MEMBERS:
         _check(node["object"], scope)
     elif key_of(node["property"]) not in MEMBERS[package]:
-        raise _refusal(u"it uses {0}.{1}".format(node["object"]["name"], key_of(node["property"])))
+        raise _refusal(u'it uses "{0}.{1}"'.format(node["object"]["name"], key_of(node["property"])))
 
 
 def _check_call(node, scope):

@@ -110,7 +110,7 @@ def _record_plan(db: InfluxDB, version: str, result: Result) -> None:
     outcome = trial_outcome(result, version, db.fleet.accept, db.trial)
     db.tries = outcome["status"] == "ready"
     db.fleet.findings += outcome["findings"]
-    if not db.tries:
+    if not db.tries and result.get("reason") != "query":  # an invalid query has its own error
         db.fleet.findings += not_run(db.trial_queries)
 
 

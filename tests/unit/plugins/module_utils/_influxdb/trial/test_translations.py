@@ -100,12 +100,12 @@ def test_a_query_that_reads_passes():
 @pytest.mark.parametrize(
     ("refused", "words"),
     [
-        (tree([name("to")]), "uses to"),
+        (tree([name("to")]), 'uses "to"'),
         (tree([name("functionOfALaterVersion")]), "uses functionOf"),
-        (tree([function("later", name("later")), name("later")]), "uses later"),
+        (tree([function("later", name("later")), name("later")]), 'uses "later"'),
         (tree([], "http"), "imports http"),
         (tree([member("experimental", "to")], "experimental"), "experimental.to"),
-        (tree([name("experimental")], "experimental"), "uses experimental"),
+        (tree([name("experimental")], "experimental"), 'uses "experimental"'),
         (tree([function("experimental", name("true"))], "experimental"), "redefines"),
         (tree([call(name("from"), "host")]), "argument host"),
         (tree([{"type": "BadExpression"}]), "BadExpression"),
