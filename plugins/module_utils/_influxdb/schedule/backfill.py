@@ -12,7 +12,8 @@ If the target holds that result, nothing is missing. Otherwise the run is execut
     no job writes its source or its series   the result would depend on the order of their runs
     nothing has expired or been deleted      losses.py
 
-Other runs are listed. The target itself shows the progress, so an interrupted backfill can simply be repeated.
+Other runs are listed, and so are those that may have read their output.
+The target itself shows the progress, so an interrupted backfill can simply be repeated.
 Not seen: points that writers have still not resent, and a client's write between the comparison and the execution.
 """
 
@@ -20,12 +21,13 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import bisect
 import itertools
 import time
 
 from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
-from .job import Job, Key, may_overlap  # noqa: F401 (Job and Key are read by type comments)
+from .job import Job, Key, TimeRange, may_overlap  # noqa: F401 (the classes are read by type comments)
 from .losses import NO_SHARD, Loss, Losses  # noqa: F401 (Loss and Losses are read by type comments)
 from .outages import Account, Gap  # noqa: F401 (read by type comments)
 
@@ -46,6 +48,7 @@ ROUNDING = 1e-12
 # The outcome of a run is one of these two, or the reason for listing it.
 BACKFILLED = "backfilled"
 NOT_MISSING = ""
+READS_LISTED = "it may read the output of a run that was not backfilled"
 
 
 class Policy(object):
@@ -89,6 +92,8 @@ class Backfill(object):
         for job in jobs:
             if self._policy.enabled and (job.obstacle or may_overlap(job.sources, job.targets)):
                 self._clear_idle_runs(job, outcomes[job])
+        _list_readers(outcomes)
+        for job in jobs:
             self._report(job, outcomes[job])
 
     def _clear_idle_runs(self, job, outcomes):
@@ -270,6 +275,38 @@ class Backfill(object):
                 self._account.backfilled(job, list(times))
             elif outcome:
                 self._account.missed(job, list(times), outcome)
+
+
+def _list_readers(outcomes):
+    # type: (dict[Job, dict[int, str]]) -> None
+    """List each run that may have read the output of a listed run. It agrees with its source, but both lack points."""
+    understood = [job for job in outcomes if not job.obstacle]
+    pending = list(understood)
+    while pending:
+        source = pending.pop()
+        holes = [
+            source.time_range(moment) for moment in sorted(outcomes[source]) if is_listed(outcomes[source][moment])
+        ]
+        for job in understood:
+            if job is source or not may_overlap(job.sources, source.targets):
+                continue
+            unlisted = [moment for moment, outcome in outcomes[job].items() if outcome == NOT_MISSING]
+            readers = [moment for moment in unlisted if _touches(job.time_range(moment), holes)]
+            if readers:
+                outcomes[job].update(dict.fromkeys(readers, READS_LISTED))
+                pending.append(job)
+
+
+def _touches(read, holes):
+    # type: (TimeRange, list[TimeRange]) -> bool
+    """Return whether a range meets one of some sorted ones. Their ends count, because a task can stamp its result so."""
+    earlier = bisect.bisect_left(holes, (read.end,))
+    return earlier > 0 and bool(holes[earlier - 1].end >= read.start)
+
+
+def is_listed(outcome):
+    # type: (str) -> bool
+    return outcome not in (BACKFILLED, NOT_MISSING)
 
 
 def _series_of(keys):

@@ -138,6 +138,23 @@ def test_only_the_first_job_of_a_chain_is_backfilled(tmpdir):
     )
 
 
+@pytest.mark.parametrize("first_value,is_listed", [(10.0, False), (7.0, True)])
+def test_a_run_that_has_read_the_output_of_a_listed_run_is_listed_too(tmpdir, first_value, is_listed):
+    complete = dict.fromkeys(range(10, 241, 10), 10.0)
+    jobs = [
+        Sum("top", complete, every=120, source="coarse"),
+        Sum("coarse", complete, every=20, source="fine"),
+        Sum("fine", complete),
+    ]
+    jobs[-1].held[key("fine", 10)] = first_value
+    missed = backfill(tmpdir, jobs, clock=Clock(NOON + 200))[1]
+    reads = "(it may read the output of a run that was not backfilled)"
+    assert ("coarse: 1 run for 00:20Z " + reads in missed, "top: 1 run for 02:00Z " + reads in missed) == (
+        is_listed,
+    ) * 2
+    assert bool(missed) == is_listed
+
+
 @pytest.mark.parametrize("was_due", [False, True])
 def test_a_job_that_may_write_anything_matters_only_if_it_was_due(tmpdir, was_due):
     unknown = Job("unknown")
