@@ -144,6 +144,17 @@ def test_generated_queries_give_the_same_values_as_their_tasks(idle, tmp_path, s
 
 
 @needs_flux
+def test_tasks_that_wait_for_another_are_verified_with_each_kind_of_schedule(idle, tmp_path):
+    create(idle, "source", "SELECT sum(v) INTO a FROM m GROUP BY time(2s)")
+    schedules = [("10s", ""), ("7s", ""), ("1h", ""), ("90m, 7m", ""), ("1w", ""), ("1h", "RESAMPLE EVERY 10m FOR 2h")]
+    for number, (interval, resample) in enumerate(schedules):
+        create(idle, f"q{number}", f"SELECT sum(sum) INTO b{number} FROM a GROUP BY time({interval})", resample)
+    candidates = translations_of(idle)["tasks"]
+    assert [task["wait"] for task in candidates] == [0] + [translate.SHORTEST_WAIT] * len(schedules)
+    assert unverified(idle, tmp_path, candidates) == {}
+
+
+@needs_flux
 def test_without_any_data_the_usual_queries_are_verified_on_generated_points(idle, tmp_path):
     downsampling.create(idle.client(), downsampling.PLAIN)
     translations = translations_of(idle)
@@ -343,7 +354,7 @@ CHAIN = ("SELECT sum(v) INTO a FROM m GROUP BY time(2s)", "SELECT sum(sum) INTO 
 
 @needs_flux
 def test_each_task_is_created_once_despite_a_kill_a_rollback_and_a_second_conversion(converted, monkeypatch):
-    start = steady(converted, *CHAIN)
+    start = steady(converted, CHAIN[0], CHAIN[1].replace("sum(sum)", "sum(sum), max(sum)"))
     converted.old.write("db", f"m,host=gone v=1i {(start + 500) * BILLION}")
     converted.old.query("DELETE FROM m WHERE host = 'gone'", "db")  # this is in the WAL, but older than the stop
     converted.convert(translations_of(converted.old), downtime=5)

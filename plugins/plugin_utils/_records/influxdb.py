@@ -76,8 +76,9 @@ class Translation(TypedDict):
     text: str
     name: str
     flux: str
-    offset: int
+    wait: int
     stored: str
+    inputs: list[str]  # the queries whose output it may read
 
     # Only for the trial:
     samples: list[str]  # line protocol

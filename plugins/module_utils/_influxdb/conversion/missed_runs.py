@@ -24,7 +24,16 @@ from ansible.module_utils.common.text.converters import to_text
 
 from ... import _annotations as t  # noqa: F401
 from ..._errors import FleetError, problem_of
-from ..schedule.backfill import BACKFILLED, MAX_FAILURES, NOT_MISSING, SCHEDULER_LAG, TIME_LIMIT, is_same
+from ..schedule.backfill import (
+    BACKFILLED,
+    MAX_FAILURES,
+    NOT_MISSING,
+    READS_LISTED,
+    SCHEDULER_LAG,
+    TIME_LIMIT,
+    is_listed,
+    is_same,
+)
 from ..schedule.continuous import ContinuousQuery
 from ..schedule.job import MAX_VALUES, TOO_LARGE, Place, may_overlap  # noqa: F401 (Place is read by type comments)
 from ..schedule.replacements import RANGE
@@ -62,7 +71,7 @@ class MissedRuns(object):
 
     def listed(self):
         # type: () -> list[int]
-        return [moment for moment, outcome in self.outcomes.items() if outcome not in (BACKFILLED, NOT_MISSING)]
+        return [moment for moment, outcome in self.outcomes.items() if is_listed(outcome)]
 
     def report(self, account):
         # type: (t.Any) -> None
@@ -100,7 +109,7 @@ class Replay(object):
                 continue
             start, end = runs.query.executed_range(moment)
             if any(gap.start < end and start < gap.end for gap in incomplete):
-                runs.outcomes[moment] = "it reads the output of a run that was not backfilled"
+                runs.outcomes[moment] = READS_LISTED
                 continue
             self._policy.checkpoint()
             try:
@@ -129,7 +138,7 @@ class Replay(object):
             if moment <= self._stopped:  # 1.x has executed it
                 return NOT_MISSING
             return "it would replace stored values, which may lack resent points or be a client's"
-        written = sum(1 for _value in self._values(runs.task["flux"], moment))
+        written = sum(1 for _value in self._values(runs.task["flux"], moment + runs.task["wait"]))
         return BACKFILLED if written else NOT_MISSING
 
     def _changes_stored_value(self, runs, moment):
@@ -150,7 +159,7 @@ class Replay(object):
             return False
         lines = to_text(runs.task["flux"]).split(u"\n")
         preview = u"\n".join(line for line in lines if not line.startswith(WRITE))
-        values = self._values(preview, moment)
+        values = self._values(preview, moment + runs.task["wait"])
         return any(not is_same(stored.get(hash(value.key), value.content), value.content) for value in values)
 
     def _values(self, script, moment):

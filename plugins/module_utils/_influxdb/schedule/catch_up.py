@@ -150,11 +150,11 @@ def _credit_tasks(jobs, backup_dir, gap):
     record = Replacements(backup_dir)
     if not record.is_finished:
         return
-    offsets = {task["query"]: task["offset"] for task in record.tasks}
+    waits = {task["query"]: task["wait"] for task in record.tasks}
     for job in jobs:
-        if isinstance(job, ContinuousQuery) and job.name in offsets:
-            # The stop may have canceled the last run, or have come while that waited for its offset.
-            unfinished = offsets[job.name] + min(job.every, FEEDER_MARGIN) + SCHEDULER_LAG
+        if isinstance(job, ContinuousQuery) and job.name in waits:
+            # The stop may have canceled the last run, or have come before that was due.
+            unfinished = waits[job.name] + min(job.every, FEEDER_MARGIN) + SCHEDULER_LAG
             job.replaced_until = gap.outages[-1].stopped - unfinished
 
 

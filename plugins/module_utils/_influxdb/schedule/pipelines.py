@@ -6,7 +6,7 @@
 
 Each statement must define a name, or be such a pipeline:
 
-    from |> range, relative to the scheduled time |> ROW_STEPS, and at most one aggregateWindow |> to
+    from |> range, relative to the scheduled time |> ROW_STEPS, keep, and at most one aggregateWindow |> to
 
 A row step may not mention a time, or call anything but a pure function. Only the calls that were checked here are ever
 sent to the server. For other scripts, this file only estimates what they write.
@@ -86,6 +86,8 @@ class Pipeline(object):
         arguments = arguments_of(call)
         if name in ROW_STEPS:
             self._require_pure(list(arguments.values()))
+        elif name == "keep" and "fn" not in arguments:  # its list names the times, but computes nothing
+            self._require_constant(arguments["columns"])
         elif name not in PARAMETERS:
             raise FleetError("it has a step {0}()".format(called(call)))
         elif not set(arguments).issubset(PARAMETERS[name]):
@@ -114,6 +116,12 @@ class Pipeline(object):
                 raise FleetError("it uses {0}()".format(called(call)))
         if _words(trees).intersection(TIMES):
             raise FleetError("it computes with timestamps")
+
+    def _require_constant(self, expression):
+        # type: (dict[str, t.Any]) -> None
+        elements = self._script.resolved(expression).get("elements")
+        if not elements or not all(self._script.text(element) for element in elements):
+            raise FleetError("it computes the names of its columns")
 
     def _seconds(self, expression):
         # type: (t.Any) -> int

@@ -6,8 +6,9 @@
 
 The controller writes BACKUP_DIR/tasks.json with the backup, so that a resumed run needs no trial. It has format and:
 
-    tasks        the verified translations: name, flux, offset, stored (a query for the task's output without a range),
-                 and query (the name in messages), database and text of the continuous query. Sources come first.
+    tasks        the verified translations: name, flux, wait (the seconds by which each run is later than the query's),
+                 stored (a query for the task's output without a range), and query (the name in messages), database and
+                 text of the continuous query. Sources come first.
     stopped      query, text and reason of each continuous query that gets no task
     done_until   by query, the last of its missed runs that was backfilled
     is_finished  the tasks were created, and are never created again

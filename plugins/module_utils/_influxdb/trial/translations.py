@@ -191,7 +191,8 @@ class Translations(object):
         server.create(organization, task["flux"], "")  # a clone has no scheduler
         if expected.has_samples:
             _write_samples(server, _parsed(task), task)
-        runs = (task_values.of_flux(server, organization, task["flux"], moment) for moment in expected.times)
+        times = [moment + task["wait"] for moment in expected.times]
+        runs = (task_values.of_flux(server, organization, task["flux"], moment) for moment in times)
         difference = expected.values.difference(Values(value for run in runs for value in run))
         if difference:
             return "the task gives other values on a clone: " + difference

@@ -42,13 +42,16 @@ def after_trial(translations: Translations, results: Iterable[Facts], cause: str
     return {"tasks": verified, "stopped": stopped}
 
 
-def blocker(stopped: Sequence[StoppedQuery]) -> list[Finding]:
+def blocker(translations: Translations) -> list[Finding]:
     """Return the blocker for the queries that get no task, and their texts."""
+    stopped = translations["stopped"]
     if not stopped:
         return []
     reasons = "; ".join(f"{entry['query']} ({entry['reason']})" for entry in stopped)
     message = f"2.x does not run continuous queries, and these get no task: {reasons}"
     subjects = [entry["query"] for entry in stopped]
+    if readers := [task["name"] for task in translations["tasks"] if set(task["inputs"]).intersection(subjects)]:
+        message += f". Their output is read by {_queries(readers)}, whose tasks then lack that input"
     return [finding(ID, "blocker", message, REMEDY, subjects=subjects), *texts(stopped)]
 
 
@@ -79,7 +82,11 @@ def texts(stopped: Sequence[StoppedQuery]) -> list[Finding]:
 def unverified_yet(tasks: Sequence[Translation]) -> list[Finding]:
     """Return the gap of a run that ends before the trial."""
     question = f"whether the tasks for {_queries([task['name'] for task in tasks])} give the same values"
-    return [not_checked(question, f"only the trial compares them. One that differs stops the upgrade with {ID}")]
+    return [
+        not_checked(
+            question, f"only the trial compares them. One that differs is not created, and causes the blocker {ID}"
+        )
+    ]
 
 
 def created(names: Sequence[str]) -> list[Finding]:

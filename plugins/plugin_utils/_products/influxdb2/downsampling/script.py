@@ -25,7 +25,7 @@ from .....module_utils._influxdb.schedule.replacements import RANGE
 from .....module_utils._influxdb.v2 import flux
 from .parse import Call, Comparison, Condition, Junction, Pattern, PlainQuery, comparisons
 from .schema import Schema
-from .timing import Timing, duration
+from .timing import Timing
 
 KEEP_ROWS = ("first", "last", "max", "median", "min", "percentile")
 """Their steps pass whole rows on. After group(), those would have the other tags, and nulls that 2.7.12 mishandles."""
@@ -43,28 +43,29 @@ def literal(text: str) -> str:
 
 
 class Script:
-    """source, target: the names of the buckets. Raises FleetError with the reason if Flux cannot do the same."""
+    """Raises FleetError with the reason if Flux cannot do the same.
 
-    def __init__(self, query: PlainQuery, schema: Schema, source: str, target: str) -> None:
+    source, target: the names of the buckets. wait: the seconds by which each run is later than the query's.
+    """
+
+    def __init__(self, query: PlainQuery, schema: Schema, source: str, target: str, wait: int) -> None:
         self._query = query
         self._schema = schema
         self._source = source
         self._target = target
-        self._timing = Timing(query.definition)
+        self._timing = Timing(query.definition, wait)
         self._renames: tuple[str, ...] = query.definition.target.measurements
         if self._renames and (len(query.measurements) > 1 or isinstance(query.measurements[0], Pattern)):
             raise FleetError("it writes several measurements into one")
         self._fill = self._fill_value()
 
-    def task(self, name: str, offset: int) -> str:
-        """Return the script. offset: the seconds by which each run waits."""
+    def task(self, name: str) -> str:
+        """Return the script."""
         pipelines = [steps for call in self._query.calls for steps in self._pipelines(call)]
         if len(pipelines) > 1:
             pipelines = [[*steps, f'yield(name: "{number}")'] for number, steps in enumerate(pipelines, 1)]
-        options = [f"name: {literal(name)}", self._timing.option]
-        if offset:
-            options.append(f"offset: {duration(offset)}")
-        paragraphs = ["option task = {" + ", ".join(options) + "}", "\n".join(self._timing.definitions)]
+        options = f"name: {literal(name)}, {self._timing.option}"
+        paragraphs = ["option task = {" + options + "}", "\n".join(self._timing.definitions)]
         return _with_imports([*paragraphs, *map(_piped, pipelines)])
 
     def stored(self) -> str:

@@ -8,6 +8,8 @@
 from the year 1, which began on a Monday. The option offset could make up for that, but a restart of 2.x drops each run
 that waits for its offset, and so would lose a week. So where the two differ, the task gets a cron expression. If none has
 the query's period, the task runs more often, and reads nothing in the runs between.
+
+For the same reason, a task that waits for another has a later schedule, and a range that ends so much before now().
 """
 
 from __future__ import annotations
@@ -38,24 +40,31 @@ NO_DATA = ("1700-01-01T00:00:00Z", "1700-01-01T00:00:01Z")
 
 
 class Timing:
-    """option: every or cron, for the task's options. definitions: the lines that bounds, the arguments of range(), need."""
+    """wait: by how much each run is later than the query's.
 
-    def __init__(self, query: ContinuousQuery) -> None:
+    option: every or cron, for the task's options. definitions: the lines that bounds, the arguments of range(), need.
+    """
+
+    def __init__(self, query: ContinuousQuery, wait: int) -> None:
         if query.every % query.interval and query.interval % query.every:
             raise FleetError("neither of RESAMPLE EVERY and its interval is a multiple of the other")
         self._query = query
+        self._wait = wait
         period = query.every
-        if (query.shift - YEAR_ONE) % query.every == 0:
+        if (query.shift + wait - YEAR_ONE) % query.every == 0:
             self.option = f"every: {duration(query.every)}"
         else:
             period = next(candidate for candidate in CRON_PERIODS if query.every % candidate == 0)
             if query.every // period > MOST_IDLE_RUNS:
                 raise FleetError("2.x cannot schedule a task at its times")
-            self.option = f'cron: "{_cron(period, query.shift)}"'
+            self.option = f'cron: "{_cron(period, query.shift + wait)}"'
 
         self.definitions: list[str] = []
         if period == query.every and query.every >= query.interval:
-            self.bounds = f"start: {duration(query.executed_range(query.shift).start - query.shift)}"
+            length = query.shift - query.executed_range(query.shift).start
+            self.bounds = f"start: {duration(-length - wait)}"
+            if wait:
+                self.bounds += f", stop: {duration(-wait)}"
         else:
             self.definitions = self._computed_bounds(has_idle_runs=period < query.every)
             self.bounds = "start: start, stop: stop"
@@ -74,13 +83,13 @@ class Timing:
     def _computed_bounds(self, has_idle_runs: bool) -> list[str]:
         """Return the definitions of start and stop, as in ExecuteContinuousQuery of 1.x."""
         query = self._query
-        start = f"intervalAt(shift: {duration(query.interval - query.span - 1)})"
-        stop = f"intervalAt(shift: {duration(query.interval - min(query.every, query.interval))})"
+        start = f"intervalAt(shift: {duration(query.interval - query.span - 1 - self._wait)})"
+        stop = f"intervalAt(shift: {duration(query.interval - min(query.every, query.interval) - self._wait)})"
         lines = [
             "intervalAt = (shift) => {",
             "    t = int(v: now()) + int(v: shift)",
             "",
-            f"    return time(v: t - {self._remainder('t', query.interval)})",
+            f"    return time(v: t - {_remainder('t', query.interval, query.shift)})",
             "}",
         ]
         if not has_idle_runs:
@@ -88,15 +97,16 @@ class Timing:
         return [
             *lines,
             "// No schedule has the period of the query, so the other runs read nothing.",
-            f"isDue = {self._remainder('int(v: now())', query.every)} == 0",
+            f"isDue = {_remainder('int(v: now())', query.every, query.shift + self._wait)} == 0",
             f"start = if isDue then {start} else {NO_DATA[0]}",
             f"stop = if isDue then {stop} else {NO_DATA[1]}",
         ]
 
-    def _remainder(self, nanoseconds: str, step: int) -> str:
-        if shift := self._query.shift % step:
-            nanoseconds = f"({nanoseconds} - int(v: {duration(shift)}))"
-        return f"{nanoseconds} % int(v: {duration(step)})"
+
+def _remainder(nanoseconds: str, step: int, shift: int) -> str:
+    if phase := shift % step:
+        nanoseconds = f"({nanoseconds} - int(v: {duration(phase)}))"
+    return f"{nanoseconds} % int(v: {duration(step)})"
 
 
 def duration(seconds: int) -> str:

@@ -15,6 +15,7 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from .....module_utils._errors import FleetError, problem_of
+from .....module_utils._influxdb.schedule.continuous import ContinuousQuery
 from .....module_utils._influxdb.schedule.job import Place, may_overlap
 from ...._records import Facts
 from ...._records.influxdb import StoppedQuery, Translation, Translations
@@ -34,7 +35,8 @@ class _Candidate(NamedTuple):
     entry: Facts
     query: PlainQuery
     schema: Schema
-    script: Script
+    source: str
+    target: str
 
 
 def translate(entries: Sequence[Facts], buckets: Mapping[str, str]) -> Translations:
@@ -42,28 +44,36 @@ def translate(entries: Sequence[Facts], buckets: Mapping[str, str]) -> Translati
 
     entries: the result of query_sources.survey(). buckets: the name of the bucket for each DATABASE/POLICY.
     """
+    definitions = {}
     candidates = {}
     stopped = []
     for entry in entries:
+        name = entry["query"]
         try:
-            candidates[entry["query"]] = _candidate(entry, buckets)
+            definitions[name] = ContinuousQuery(None, name, entry["database"], entry["text"])
+            candidates[name] = _candidate(entry, buckets)
         except FleetError as error:
             stopped.append(stop(entry, problem_of(error)))
-    inputs = {name: _inputs(candidate.query, candidates) for name, candidate in candidates.items()}
+    inputs = {name: _inputs(candidate.query, definitions, candidates) for name, candidate in candidates.items()}
     name_counts = Counter(entry["name"] for entry in entries)
 
-    tasks: dict[str, Translation] = {}
+    tasks = []
+    # A task also waits for a query that gets none, because the operator will write that one.
+    waits = {name: 0 for name in definitions if name not in candidates}
     depth = 0
-    while ready := [name for name in candidates if name not in tasks and inputs[name] <= tasks.keys()]:
+    while ready := [name for name in candidates if name not in waits and inputs[name] <= waits.keys()]:
         for name in ready:
             candidate = candidates[name]
-            ends = [tasks[source]["offset"] + _wait_for(candidates[source].query) for source in inputs[name]]
-            offset = max(ends, default=0)
-            tasks[name] = _task(candidate, name_counts[candidate.entry["name"]] == 1, offset, depth)
+            waits[name] = max((waits[source] + _wait_for(definitions[source]) for source in inputs[name]), default=0)
+            has_unique_name = name_counts[candidate.entry["name"]] == 1
+            try:
+                tasks.append(_task(candidate, has_unique_name, inputs[name], waits[name], depth))
+            except FleetError as error:
+                stopped.append(stop(candidate.entry, problem_of(error)))
         depth += 1
     reason = "it may read its own output, or that of a query which does"
-    stopped += [stop(candidate.entry, reason) for name, candidate in candidates.items() if name not in tasks]
-    return {"tasks": list(tasks.values()), "stopped": stopped}
+    stopped += [stop(candidate.entry, reason) for name, candidate in candidates.items() if name not in waits]
+    return {"tasks": tasks, "stopped": stopped}
 
 
 def stop(entry: Facts, reason: str) -> StoppedQuery:
@@ -81,7 +91,7 @@ def _candidate(entry: Facts, buckets: Mapping[str, str]) -> _Candidate:
         raise FleetError(f"the fields of its source are unknown: {entry['error']}")
     schema = Schema(entry["schema"])
     schema.require_translatable(query)
-    return _Candidate(entry, query, schema, Script(query, schema, source, target))
+    return _Candidate(entry, query, schema, source, target)
 
 
 def _bucket(place: Place, buckets: Mapping[str, str]) -> str:
@@ -91,14 +101,18 @@ def _bucket(place: Place, buckets: Mapping[str, str]) -> str:
     return buckets[policy]
 
 
-def _inputs(query: PlainQuery, candidates: Mapping[str, _Candidate]) -> set[str]:
+def _inputs(
+    query: PlainQuery, definitions: Mapping[str, ContinuousQuery], candidates: Mapping[str, _Candidate]
+) -> set[str]:
     """Return the queries whose output a query may read. That can include itself."""
     read = [call.field for call in query.calls] + [comparison.name for comparison in comparisons(query.condition)]
     names = set()
-    for name, other in candidates.items():
-        if not may_overlap(query.definition.sources, other.query.definition.targets):
+    for name, other in definitions.items():
+        if not may_overlap(query.definition.sources, other.targets):
             continue
-        if any(_may_write(call, field) for call in other.query.calls for field in read):
+        if name not in candidates:  # its fields are unknown
+            names.add(name)
+        elif any(_may_write(call, field) for call in candidates[name].query.calls for field in read):
             names.add(name)
     return names
 
@@ -109,22 +123,24 @@ def _may_write(call: Call, field: str | Pattern) -> bool:
     return isinstance(field, Pattern) or field.startswith(call.output)
 
 
-def _wait_for(query: PlainQuery) -> int:
-    return min(max(query.definition.every, SHORTEST_WAIT), LONGEST_WAIT)
+def _wait_for(query: ContinuousQuery) -> int:
+    return min(max(query.every, SHORTEST_WAIT), LONGEST_WAIT)
 
 
-def _task(candidate: _Candidate, has_unique_name: bool, offset: int, depth: int) -> Translation:
+def _task(candidate: _Candidate, has_unique_name: bool, inputs: set[str], wait: int, depth: int) -> Translation:
     entry = candidate.entry
     name = entry["name"] if has_unique_name else f"{entry['name']} on {entry['database']}"
+    script = Script(candidate.query, candidate.schema, candidate.source, candidate.target, wait)
     moment = sample_time(candidate.query, depth)
     return {
         "query": entry["query"],
         "database": entry["database"],
         "text": entry["text"],
         "name": name,
-        "flux": candidate.script.task(name, offset),
-        "offset": offset,
-        "stored": candidate.script.stored(),
+        "flux": script.task(name),
+        "wait": wait,
+        "stored": script.stored(),
+        "inputs": sorted(inputs),
         "sample_time": moment,
         "samples": sample_points(candidate.query, candidate.schema, moment),
     }

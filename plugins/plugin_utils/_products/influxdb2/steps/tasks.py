@@ -27,7 +27,7 @@ from ..downsampling.translate import stop, translate
 from ..node import SWAP_ID
 from ..scope import InfluxDB2
 
-SAVED = ("query", "database", "text", "name", "flux", "offset", "stored")
+SAVED = ("query", "database", "text", "name", "flux", "wait", "stored")
 
 
 def translate_queries(db: InfluxDB2, change_info: ChangeInfo) -> None:
@@ -48,7 +48,7 @@ def check_translations(db: InfluxDB2) -> None:
     """End a preflight, which has decided on the trial: add the findings for the queries that will get no task."""
     if not db.tries:
         _keep_verified(db, results=[], cause="there is no trial")
-    db.fleet.findings += findings.blocker(db.translations["stopped"])
+    db.fleet.findings += findings.blocker(db.translations)
     if db.translations["tasks"] and db.fleet.is_dry_run:
         db.fleet.findings += findings.unverified_yet(db.translations["tasks"])
 
@@ -62,7 +62,7 @@ def try_restart(db: InfluxDB2) -> None:
     if trial_problem(result, db.fleet.plan_node["to"]):
         results = []
     judged = _keep_verified(db, results, "the trial has not reached it")
-    db.fleet.findings += findings.blocker(judged["stopped"])
+    db.fleet.findings += findings.blocker(judged)
     if judged["tasks"]:
         db.fleet.staged_detail += f"; tasks verified: {len(judged['tasks'])}"
 

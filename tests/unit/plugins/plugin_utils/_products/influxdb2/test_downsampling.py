@@ -135,8 +135,18 @@ def test_each_task_of_a_chain_comes_and_runs_after_its_source():
     ]
     tasks = translate(entries, BUCKETS)["tasks"]
     expected = [("q on db", 0), ("q on other", 0), ("second", 300), ("third", 540)]
-    assert [(task["name"], task["offset"]) for task in tasks] == expected
-    assert "every: 24h, offset: 9m}" in tasks[-1]["flux"]
+    assert [(task["name"], task["wait"]) for task in tasks] == expected
+    # A restart of 2.x drops each run that waits for the option offset.
+    assert 'cron: "0 9 0 * * *"}' in tasks[-1]["flux"]
+    assert "range(start: -24h9m, stop: -9m)" in tasks[-1]["flux"]
+
+
+@pytest.mark.parametrize("function", ["mode(v)", "sum(mixed)", "mean(v), max(v)"])
+def test_a_task_waits_for_the_one_that_the_operator_must_write(function):
+    source = entry(MEAN.replace("mean(v)", function) + " fill(0)")
+    reader = entry("SELECT mean(mean) INTO db.year.b FROM db.year.out GROUP BY time(1d)", "reader")
+    [task] = translate([source, reader], BUCKETS)["tasks"]
+    assert (task["name"], task["wait"], task["inputs"]) == ("reader", 300, [source["query"]])
 
 
 def test_a_week_begins_on_thursday_without_an_offset_that_a_restart_would_drop():
@@ -146,17 +156,22 @@ def test_a_week_begins_on_thursday_without_an_offset_that_a_restart_would_drop()
 PERIODS = [1, 7, 10, 45, 60, 420, 900, 3600, 5400, 6 * 3600, 86400, 7 * 86400, 14 * 86400, 30 * 86400]
 
 
-@given(st.sampled_from(PERIODS), st.integers(-8 * 86400, 8 * 86400) | st.just(0), st.sampled_from([1, 2, 3]))
-def test_a_task_runs_whenever_its_query_would(interval, offset, factor):
+@given(
+    st.sampled_from(PERIODS),
+    st.integers(-8 * 86400, 8 * 86400) | st.just(0),
+    st.sampled_from([1, 2, 3]),
+    st.sampled_from([0, 30, 300]),
+)
+def test_a_task_runs_whenever_its_query_would_and_its_wait_has_passed(interval, offset, factor, wait):
     select = MEAN.replace("1h", f"{interval}s, {offset}s")
     query = ContinuousQuery(None, "q", "db", entry(select, resample=f"RESAMPLE EVERY {interval * factor}s ")["text"])
     try:
-        planned = timing.Timing(query)
+        planned = timing.Timing(query, wait)
     except FleetError:
         return
     kind, _colon, text = planned.option.partition(": ")
     schedule = timetable.parse(text, "") if kind == "every" else timetable.parse("", text.strip('"'))
-    due = query.last_execution(1800000000)
+    due = query.last_execution(1800000000) + wait
     runs = schedule.between(due, due + query.every)
     assert (runs[0], runs[-1]) == (due, due + query.every)
     assert (len(runs) > 2) == any("isDue" in line for line in planned.definitions)

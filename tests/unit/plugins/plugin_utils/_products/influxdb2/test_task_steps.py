@@ -64,6 +64,13 @@ def test_only_the_rest_blocks_with_its_reason_and_the_report_has_its_text():
     assert (blocked(db), "mode()" in blocker["message"], ODD["text"] in note["message"]) == (["odd"], True, True)
 
 
+def test_the_blocker_names_the_tasks_that_lose_their_input():
+    reader = entry("SELECT max(mode) INTO db.year.b FROM db.year.out GROUP BY time(1d)", "reader")
+    db, _modules = planned([ODD, reader, entry(MEAN.replace("out", "other"), "unrelated")])
+    [message] = [one["message"] for one in db.fleet.findings if one["severity"] == "blocker"]
+    assert ('read by 1 continuous query ("reader")' in message, blocked(db)) == (True, ["odd"])
+
+
 @pytest.mark.parametrize(
     "options",
     [
@@ -164,4 +171,4 @@ def test_flux_that_could_write_is_an_error_that_cannot_be_accepted():
     db, _modules = checked(
         inspected("2.7.12"), {"influxdb_trial": refusal}, influxdb_trial="auto", influxdb_trial_queries=entries
     )
-    assert ("trial-queries", "error") in [(one["id"], one["severity"]) for one in db.fleet.findings]
+    assert [one["severity"] for one in db.fleet.findings if one["id"] == "trial-queries"] == ["error"]
