@@ -101,7 +101,7 @@ def test_a_query_that_reads_passes():
     ("refused", "words"),
     [
         (tree([name("to")]), 'uses "to"'),
-        (tree([name("functionOfALaterVersion")]), "uses functionOf"),
+        (tree([name("functionOfALaterVersion")]), 'uses "functionOfALaterVersion"'),
         (tree([function("later", name("later")), name("later")]), 'uses "later"'),
         (tree([], "http"), "imports http"),
         (tree([member("experimental", "to")], "experimental"), "experimental.to"),
