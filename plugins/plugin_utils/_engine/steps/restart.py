@@ -104,9 +104,8 @@ def _has_unfinished_change(fleet: Fleet) -> bool:
 
 
 def stop_for_hook(fleet: Fleet) -> None:
-    queue_unwritten_start(
-        fleet
-    )  # this is the first step of the phase for some products, and that entry checks the lock
+    # For some products this is the first step of the phase, whose entry in the journal checks the lock.
+    queue_unwritten_start(fleet)
     _restarter(fleet).stop_for_hook(BY_ROLE[fleet.role].scope(fleet.host))
 
 
