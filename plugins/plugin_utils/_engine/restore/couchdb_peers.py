@@ -18,6 +18,7 @@ from ..._records.full_backup import Replications
 from ..._steps.modules import CLOUDANT_COPIES_INFO
 from ..._steps.scope import flag
 from . import couchdb_wording as text
+from . import repetition
 from .scope import SEQUENCES, Restore
 
 LIST_SECONDS = 300
@@ -175,7 +176,8 @@ def _resync(node: Restore, keep: str, restored_at: float) -> None:
         node.notes += text.done(result)
 
     known = replications.merged([result["survey"], *_records(node)])
-    left = text.problems(result, bool(sequences))
+    how_to_repeat = "" if node.is_undo else repetition.how_to_repeat_restore_at(restored_at)
+    left = text.problems(result, bool(sequences), how_to_repeat)
     if node.keep:
         command = text.peer_command(_addresses(node), known["peer_ids"], mark_of(restored_at))
         # A job that was created after the backup has left a trace only on the replaced server.

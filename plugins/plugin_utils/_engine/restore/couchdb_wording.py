@@ -21,7 +21,7 @@ from ..._records.full_backup import Replications
 from ..._report.formatting import clause, names
 
 SHOWN = 10
-# With fleet_accept, a repeated run would restore a server again that has restarted meanwhile.
+# With restore-replaces, the run would count as a retry of the job, which does not apply the choice again.
 AGAIN = "repeat this run without fleet_accept"
 CHOICES = (
     "-e fleet_restore_keep=newer to get the peers' newer changes, as after a lost disk,"
@@ -113,8 +113,8 @@ def done(result: Result) -> list[str]:
     return notes
 
 
-def problems(result: Result, has_sequences: bool) -> list[str]:
-    """Return a step for each thing that a resync could not do."""
+def problems(result: Result, has_sequences: bool, how_to_repeat: str) -> list[str]:
+    """Return a step for each thing that a resync could not do. how_to_repeat: the restore; it is "" for an undo."""
     steps = []
     if failing := [job for job in result["job_problems"] if not job["is_done"] or job["write_failures"]]:
         jobs = [f"{job['name']} {job['problem']}" for job in failing]
@@ -129,11 +129,16 @@ def problems(result: Result, has_sequences: bool) -> list[str]:
             f" so the peers' deletions apply. Let it accept the administrator on both sites, and {AGAIN}."
         )
     if result["lost"]["count"]:
-        steps.append(
+        step = (
             f"Could not bring back {_documents(result['lost'])}: they were created after the backup, or a compaction"
-            " has removed them. If you need them, restart CouchDB, and repeat this run with fleet_accept."
-            " It restores the backup again, and then knows these deletions beforehand."
+            " has removed them."
         )
+        if how_to_repeat:
+            step += (
+                f" If you need them, repeat this run, and {how_to_repeat}."
+                " It restores the backup again, and then knows these deletions beforehand."
+            )
+        steps.append(step)
     if result["unsearched"]["count"] and has_sequences:
         steps.append(
             f"Check {_documents(result['unsearched'])} for missing documents: their shards are not the backup's."

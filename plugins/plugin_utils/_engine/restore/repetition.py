@@ -10,7 +10,10 @@ still serve the restored data, there is nothing to do, and if it is gone on all,
 
 from __future__ import annotations
 
+import time
+
 from ....module_utils._backup.order import rank_of
+from ....module_utils._evidence import REPEATED_AFTER
 from ....module_utils._restore.records import DOWN, INCOMPLETE, SERVED, SUPERSEDED, UNKNOWN, Earlier
 from ..._node.checks import finding
 from ..._records import Finding
@@ -63,5 +66,13 @@ def _selects_later_backup(node: Restore, earlier: Earlier) -> bool:
 
 def how_to_repeat(cluster: Cluster) -> str:
     """Return the option that repeats a finished restore or rebuild once."""
-    decisions = sorted({found["earlier"]["decision"] for found in cluster.values()})
+    return _how_to_accept(sorted({found["earlier"]["decision"] for found in cluster.values()}))
+
+
+def how_to_repeat_restore_at(stopped_at: float) -> str:
+    """The same for a node's restore that this run has made. In a cluster, the next run names the other members' ids."""
+    return _how_to_accept([time.strftime(REPEATED_AFTER, time.gmtime(stopped_at))])
+
+
+def _how_to_accept(decisions: list[str]) -> str:
     return f"pass -e fleet_accept={','.join(['restore-replaces', *decisions])}"

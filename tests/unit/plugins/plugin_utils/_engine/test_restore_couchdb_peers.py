@@ -182,6 +182,8 @@ def test_all_that_was_not_done_is_named():
     for part in ("own/frozen", "own/gone and 8 more", "Create the missing database", "erofs", "/b/r1 cannot be read"):
         assert part in error.problem
     assert error.facts["reason"] == "peers-incomplete"
+    # Nothing less makes a finished restore begin again.
+    assert "-e fleet_accept=restore-replaces,restore-repeated:19700101T000009Z" in error.problem
 
 
 @pytest.mark.parametrize(
