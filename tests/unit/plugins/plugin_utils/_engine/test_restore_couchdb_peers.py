@@ -219,4 +219,4 @@ def test_a_retry_finishes_the_choice_of_a_run_that_was_killed_while_it_waited():
 )
 def test_a_job_fails_the_run_unless_it_is_only_filtered(is_done, write_failures, fails):
     job = {**JOB, "problem": "may be behind", "error": "", "is_done": is_done, "write_failures": write_failures}
-    assert bool(text.problems({**RESYNCED, "job_problems": [job]}, has_sequences=True)) == fails
+    assert bool(text.problems({**RESYNCED, "job_problems": [job]}, has_sequences=True, how_to_repeat="")) == fails
