@@ -14,9 +14,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from statistics import median
 
+from backups import DIRECTORY, back_up
 from conftest import fleets
-from test_rebuild import ACCEPTED, LOST, start, wipe
-from test_restore import DIRECTORY, back_up
+from rebuild_fleet import ACCEPTED, LOST, start, wipe
 
 from dbfleet_lab.clients.couch_load import FAILED
 

@@ -16,8 +16,8 @@ from pathlib import Path
 from statistics import median
 
 from conftest import fleets
+from couchdb_fleet import Cluster
 from rebuild import DATABASES, add_documents
-from test_cloudant_db import Cluster
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.datasets.couch_fixture import ADMIN

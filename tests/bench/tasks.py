@@ -15,7 +15,7 @@ from statistics import median
 
 from conftest import fleets
 from influxdb2_fleet import NODE, verified
-from test_translated_tasks import ID, OTHER_BLOCKERS, start, without_own_queries
+from task_translation import ID, OTHER_BLOCKERS, start, without_own_queries
 
 from dbfleet_lab.datasets import downsampling
 

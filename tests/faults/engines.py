@@ -15,9 +15,9 @@ from typing import Any
 
 import pytest
 from conftest import PODMAN, Fleet
+from couchdb_fleet import Cluster
 from influxdb2_fleet import NODE, SETUP, Fleet2
 from runs import Run
-from test_cloudant_db import Cluster
 
 from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.containers import engines, server_images

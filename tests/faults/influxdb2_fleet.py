@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
+from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
 from typing import Any
@@ -15,6 +16,7 @@ from conftest import Fleet, packages
 from histories.host import Host
 from runs import Run
 
+from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.clients.production_clients import Clients
 from dbfleet_lab.datasets import production
@@ -108,3 +110,12 @@ def verified(run: Run) -> Run:
     assert run.code == 0, run.text
     assert {(node["status"], node["data"]) for node in run.nodes.values()} == {("done", "same")}, run.text
     return run
+
+
+def accepts(influx: Influx, token: str) -> bool:
+    return replace(influx, credentials=None, token=token).request("GET", "/api/v2/buckets", {}).status == 200
+
+
+def create_token(influx: Influx, org: str, bucket: str, description: str) -> dict[str, Any]:
+    body = {"orgID": org, "description": description, "permissions": api.permissions(org, [bucket], "ALL PRIVILEGES")}
+    return api.call(influx, "POST", "authorizations", body)

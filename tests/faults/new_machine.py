@@ -11,11 +11,14 @@ from collections.abc import Callable
 from typing import Any
 
 import yaml
+from backups import DIRECTORY
 from conftest import PODMAN, Fleet
 
 from dbfleet_lab.containers.node import container_name
+from dbfleet_lab.datasets import couch_fixture
 
-DIRECTORY = "/var/backups"
+NEW_NODE = "new1"
+COUCH_LOGIN = {"cloudant_db_admin_user": couch_fixture.ADMIN[0], "cloudant_db_admin_password": couch_fixture.ADMIN[1]}
 
 
 def empty_machines(fleet: Callable[..., Any], *options: str, kind: type[Fleet] = Fleet, **variables: Any) -> Any:

@@ -8,42 +8,23 @@ test_rollback.py, test_real_legacy.py and test_secured_cluster.py do the same fo
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
+import couchdb_fleet as couchdb
+import influxdb_enterprise_fleet as enterprise
+import influxdb_join_fleet as join
+import influxdb_to_enterprise_fleet as migration
+import new_cluster_fleet as new_cluster
 import pytest
-import test_cloudant_db as couchdb
-import test_influxdb_enterprise as enterprise
-import test_influxdb_join as join
-import test_influxdb_to_enterprise as migration
-import test_new_cluster as new_cluster
-from conftest import Fleet
-from runs import Run
-from triggers import SWAP, Moment, is_in, step, wait_for
+from triggers import SWAP, is_in, step, wait_for
+from write_flood import flood, survived
 
 from dbfleet_lab.clients.couch_load import Load
-from dbfleet_lab.clients.influxdb_load import Writer
 
 Start = Callable[..., Any]
 server, move = migration.server, new_cluster.move
-
-
-@contextmanager
-def flood(one: Fleet, node: str, *tasks: Moment, **options: Any) -> Iterator[list[Writer]]:
-    """Run four writers, which do not pause during these tasks. Without any, they never do."""
-    with ExitStack() as stack:
-        options.update(interval=0.2, hurries=lambda: not tasks or is_in(one.latest, *tasks))
-        yield [stack.enter_context(Writer(one.address(node), **options)) for _client in range(4)]
-
-
-def survived(run: Run, writers: list[Writer], *hosts: str) -> None:
-    assert run.code == 0, run.text[-6000:]
-    assert sum(len(writer.acknowledged) for writer in writers) > 500
-    assert [len(replace(writer, host=host).lost()) for writer in writers for host in hosts] == [0] * len(writers) * len(
-        hosts
-    )
 
 
 def test_influxdb_0_11(fleet: Start) -> None:

@@ -9,24 +9,27 @@ A kind is a generator. It yields its fleets, and then each run with the announce
 
 from __future__ import annotations
 
+import cloudant_local_fleet
+import couchdb_fleet as couchdb
 import engines
+import haproxy_fleet as balancers
 import influxdb2_fleet
+import influxdb_enterprise_fleet as enterprise
+import influxdb_join_fleet as join
+import influxdb_legacy_fleet as legacy
+import influxdb_to_enterprise_fleet
+import new_cluster_fleet as new_cluster
 import pytest
-import test_cloudant_db as couchdb
-import test_cloudant_lb as balancers
-import test_influxdb_enterprise as enterprise
-import test_influxdb_join as join
-import test_influxdb_legacy as legacy
-import test_new_cluster as new_cluster
 from announced_writes import Audit, require_intact_bolt_files
 from conftest import BAD
 from influxdb2_fleet import NODE
-from test_cloudant_local import local  # noqa: F401  # pylint: disable=unused-import
-from test_influxdb_to_enterprise import server  # noqa: F401  # pylint: disable=unused-import
-from test_metastore import RECORDED, settle
-from test_new_cluster import move  # noqa: F401  # pylint: disable=unused-import
+from metastore_fleet import RECORDED, settle
 
 from dbfleet_lab.packaging import vendor_packages
+
+local = cloudant_local_fleet.local
+server = influxdb_to_enterprise_fleet.server
+move = new_cluster.move
 
 
 def roll_back(one, **variables):

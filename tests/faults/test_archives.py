@@ -9,15 +9,12 @@ DBFLEET_BINARIES names a directory with one subdirectory of binaries for each ve
 
 from __future__ import annotations
 
-import os
-import subprocess
-import tarfile
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 import yaml
-from conftest import LAB, Fleet
+from archive_installs import DATA, NEW, OLD, needs_binaries, pack, start, unpack
+from conftest import Fleet
 from swaps import SwapStep, kill_run_and_swap
 
 from dbfleet_lab.clients.influxdb_api import Influx
@@ -27,58 +24,13 @@ from dbfleet_lab.datasets import production
 from dbfleet_lab.datasets.influxdb_fixture import ADMIN
 from dbfleet_lab.shell import wait_until
 
-pytestmark = pytest.mark.skipif("DBFLEET_BINARIES" not in os.environ, reason="needs real servers in DBFLEET_BINARIES")
+pytestmark = needs_binaries
 
-OLD, NEW = "1.8.10-c1.1.2", "1.8.11-c1.2.0"
+
 HOSTS = ("influx1", "influx2", "influx3")
 COMBINED = HOSTS[:2]
-UNIT = "[Service]\nUser=nobody\nExecStart=/usr/local/bin/{0} -config /opt/{0}.conf"
-DATA = """
-[meta]
-dir = "/srv/db/client"
-{auth}
-[data]
-dir = "/srv/db/data"
-wal-dir = "/srv/db/wal"
-cache-snapshot-write-cold-duration = "5s"
-query-log-enabled = false
-[http]
-auth-enabled = true
-log-enabled = false
-[monitor]
-store-enabled = false
-"""
 HANDOFF = '[hinted-handoff]\ndir = "/srv/db/hh"\nretry-max-interval = "1s"'
 META = '[meta]\ndir = "/srv/db/meta"\n#auth-enabled = true\ninternal-shared-secret = "lab"'
-
-
-def real_binaries(version: str) -> Path:
-    directory = Path(os.environ["DBFLEET_BINARIES"], version)
-    if not directory.is_dir():
-        pytest.skip(f"needs {version} in DBFLEET_BINARIES")
-    return directory
-
-
-def pack(directory, name, version, inside="usr/bin"):
-    """Pack binaries as the vendors do: below usr/bin, or at the top for a static build."""
-    path = directory / f"{name}_{version}_linux_amd64.tar.gz"
-    if not path.exists():
-        with tarfile.open(path, "w:gz", compresslevel=1) as archive:
-            archive.add(real_binaries(version), f"./{name}-{version}-1/{inside}")
-    return path
-
-
-def unpack(one, host, archive):
-    script = "tar xzC /opt && ln -s /opt/influxdb-* /opt/db && ln -s /opt/db/usr/bin/* /usr/local/bin && install -do nobody /srv/db"
-    subprocess.run([LAB, "exec", one.name, host, "--", "sh", "-c", script], input=archive.read_bytes(), check=True)
-
-
-def start(one, host, service, binary, config):
-    one.sh(
-        host,
-        f"echo 'reporting-disabled = true\n{config}' > /opt/{binary}.conf;"
-        f" echo '{UNIT.format(binary)}' > /etc/systemd/system/{service}.service; systemctl daemon-reload; systemctl start {service}",
-    )
 
 
 def binaries(one, host):

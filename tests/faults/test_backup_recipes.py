@@ -7,21 +7,19 @@
 from __future__ import annotations
 
 import base64
-import json
 import time
 from contextlib import closing
-from http.client import HTTPConnection
-from urllib.parse import quote, urlencode
 
 import pytest
+from couchdb_documents import database_state, request
+from couchdb_fleet import NODES, Cluster
+from drill_originals import Original1, Original2
 from influxdb2_fleet import NODE, SETUP, V1, Fleet2
-from new_machine import empty_machines
+from manual import blocks
+from mounted_backups import back_up_to_the_mount
+from new_machine import COUCH_LOGIN, NEW_NODE, empty_machines
 from reader import DIRECTORY, Controller, as_root, attempt_as_root, filled_in, share_backups
-from test_cloudant_db import NODES, Cluster
-from test_drill import Original1, Original2
-from test_manual_rollbacks import blocks
-from test_new_machine import COUCH_LOGIN, NEW_NODE
-from test_restore import back_up
+from vendor_versions import COUCHDB
 
 from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.clients.couch_load import Load, missing
@@ -36,20 +34,11 @@ from dbfleet_lab.shell import wait_until
 pytestmark = pytest.mark.vendor
 
 PAGE = "backup_recipes.md"
-COUCHDB = ("--product", "couchdb", "--version", ("3.3.1", *vendor_packages.versions("couchdb"))[-1])
-"""The newest real server."""
 HOUR = 3600 * 10**9
 YEAR_HOURS = 8760
 needs_influxdb2 = pytest.mark.skipif(
     OLD not in vendor_packages.versions("influxdb2"), reason=f"needs {OLD} in DBFLEET_LAB_PACKAGES"
 )
-
-
-def back_up_to_the_mount(one):
-    one.variables["fleet_backup_dir"] = DIRECTORY
-    for node in one.hosts:
-        one.sh(node, f"mkdir -p {DIRECTORY}")
-    return back_up(one)
 
 
 def recipe(heading, backup):
@@ -184,30 +173,6 @@ def test_one_bucket_of_influxdb_2(fleet):
 
 
 # One database of CouchDB
-
-
-def request(couch, method, path, body=None, **parameters):
-    """Send a request with a query string, which the lab's client lacks."""
-    url = "/" + "/".join(quote(part, safe="") for part in path) + "?" + urlencode(parameters)
-    login = base64.b64encode(":".join(couch.credentials).encode()).decode()
-    headers = {"Content-Type": "application/json", "Accept": "application/json", "Authorization": f"Basic {login}"}
-    content = None if body is None else json.dumps(body).encode()
-    with closing(HTTPConnection(couch.address, couch.port, timeout=60)) as connection:
-        connection.request(method, url, content, headers)
-        response = connection.getresponse()
-        assert response.status < 300, response.read()
-        return json.load(response)
-
-
-def database_state(couch, database):
-    """Return every leaf revision with its content, and the database's settings."""
-    changes = request(couch, "GET", [database, "_changes"], style="all_docs")["results"]
-    leaves = sorted((row["id"], change["rev"]) for row in changes for change in row["changes"])
-    wanted = [{"id": name, "rev": revision} for name, revision in leaves]
-    found = request(couch, "POST", [database, "_bulk_get"], {"docs": wanted}, attachments="true", revs="true")
-    info = couch.get(database)
-    settings = [couch.get(database, setting) for setting in ("_security", "_revs_limit")]
-    return found["results"], settings, info["cluster"]["q"], info["props"]
 
 
 def test_one_database_of_a_couchdb_cluster(fleet):

@@ -9,12 +9,12 @@ from __future__ import annotations
 import subprocess
 
 import engines
+from backups import DIRECTORY, back_up, result, start_couchdb
 from conftest import Fleet
+from couchdb_fleet import Cluster
+from manual import blocks
 from new_machine import carry_backups, empty_machines
 from runs import Json, Run
-from test_cloudant_db import Cluster
-from test_manual_rollbacks import blocks
-from test_restore import DIRECTORY, back_up, result, start_couchdb
 
 HOLD_LEASE = """
 import fcntl, os, signal, sys, time

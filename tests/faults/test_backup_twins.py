@@ -10,18 +10,18 @@ directory; and restores.
 
 from __future__ import annotations
 
-import json
-import time
 from contextlib import closing
 
 import pytest
-from influxdb2_fleet import NODE, V1, needs_real_servers, start, target, verified
-from test_cloudant_db import Cluster, package
-from test_couchdb_lockout import needs
-from test_couchdb_service import logs_in, sign_up
-from test_restore_files import recipe
+from couchdb_actions import logs_in, sign_up
+from couchdb_fleet import Cluster, package
+from influxdb2_fleet import NODE, V1, needs_real_servers, start, target
+from manual import recipe
+from mounted_backups import back_up_and_upgrade, manifests
+from reader import DIRECTORY
+from server_state import configuration, influx_metadata
+from vendor_versions import needs
 
-from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.clients.churn import CouchChurn, InfluxChurn
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.datasets import production
@@ -31,39 +31,10 @@ from dbfleet_lab.shell import wait_until
 
 pytestmark = pytest.mark.vendor
 
-DIRECTORY = "/mnt/backups"
 FLUSH_OFTEN = {
     V1: "sed -i '/^\\[data\\]/a cache-snapshot-memory-size = 100\\nindex-version = \"tsi1\"' /etc/influxdb/influxdb.conf",
     OLD: "echo storage-cache-snapshot-memory-size = 100 >> /etc/influxdb/config.toml",
 }
-
-
-def manifests(one):
-    texts = [one.sh(node, f"cat {DIRECTORY}/*/*/manifest.json 2>/dev/null || true") for node in one.hosts]
-    return [text and json.loads(text) for text in texts]
-
-
-def back_up_and_upgrade(one, churn, **variables):
-    """Return the period of the backup."""
-    for node in one.hosts:
-        one.sh(node, f"mkdir -p {DIRECTORY}")
-    one.variables["fleet_backup_dir"] = DIRECTORY
-    started = time.time()
-    with churn.running():
-        run = one.start(**variables)
-        while run.is_running and not all(manifests(one)):
-            time.sleep(1)
-    verified(run.wait())
-    churn.step()
-    began = min(manifest["began"] for manifest in manifests(one))
-    ended = max(manifest["ended"] for manifest in manifests(one))
-    assert started < churn.items[30].acknowledged < began
-    return began, ended
-
-
-def configuration(one, directory):
-    listing = f"find {directory} -type f -printf '%u %g %m ' -exec sha256sum {{}} ';' | sort"
-    return {node: one.sh(node, listing).splitlines() for node in one.hosts}
 
 
 def destroy_and_restore(one, service, paths):
@@ -73,15 +44,6 @@ def destroy_and_restore(one, service, paths):
     assert run.code == 0, run.text
     for node in one.hosts:
         one.sh(node, f"cd {DIRECTORY}/*/*/ && sha256sum --quiet -c SHA256SUMS")
-
-
-def influx_metadata(one):
-    with closing(one.client()) as client:
-        if influxdb2_api.is_v2(client):
-            return influxdb2_api.metadata(client)
-        answers = [client.query(f"SHOW {kind}") for kind in ("USERS", "CONTINUOUS QUERIES", "SUBSCRIPTIONS")]
-    # A new server creates _internal after ten seconds.
-    return [series for answer in answers for series in answer if series.get("name") != "_internal"]
 
 
 @needs_real_servers

@@ -7,7 +7,7 @@
 import json
 
 import pytest
-from test_engine import Simulation, statuses
+from simulated_fleet import Simulation, statuses
 from triggers import after, has_reached, step
 
 HANG_SECONDS = 240

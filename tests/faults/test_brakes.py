@@ -9,7 +9,7 @@ import shlex
 
 from conftest import packages
 from runs import FindingId
-from test_nightly_rollout import NEW, OLD, needs_influxdb
+from vendor_versions import NEW, OLD, needs_influxdb
 
 from dbfleet_lab.provisioning.influxdb import CONFIG
 

@@ -12,13 +12,13 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+import couchdb_fleet as couchdb
+import haproxy_fleet as haproxy
 import influxdb2_fleet
+import influxdb_enterprise_fleet as enterprise
+import influxdb_join_fleet as join
+import influxdb_legacy_fleet as legacy
 import pytest
-import test_cloudant_db as couchdb
-import test_cloudant_lb as haproxy
-import test_influxdb_enterprise as enterprise
-import test_influxdb_join as join
-import test_influxdb_legacy as legacy
 from conftest import Fleet
 from runs import Run
 

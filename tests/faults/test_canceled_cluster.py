@@ -11,9 +11,9 @@ import time
 
 import pytest
 from conftest import installation, wait_for_workers
+from couchdb_fleet import INSTALL, MAINTENANCE, NODES, OK, OLD, Cluster, Watch, noticed_nothing, package
+from lock_runners import NEW_CONTAINER
 from runs import launch
-from test_cloudant_db import INSTALL, MAINTENANCE, NODES, OK, OLD, Cluster, Watch, noticed_nothing, package
-from test_locks import NEW_CONTAINER
 from triggers import kill_at, step, wait_for
 
 from dbfleet_lab.shell import wait_until

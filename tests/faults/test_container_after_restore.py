@@ -9,10 +9,10 @@ from dataclasses import replace
 
 import engines
 import pytest
+from backups import ACCEPTED, DIRECTORY, back_up, blockers, column
 from engines import compose, podman_run, unit
 from influxdb2_fleet import NODE
-from test_after_restore import Server1, Server2, blockers, play
-from test_restore import ACCEPTED, DIRECTORY, back_up, column
+from restore_outlook import Server1, Server2, play
 
 pytestmark = engines.needs_engines
 

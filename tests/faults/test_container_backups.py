@@ -10,18 +10,21 @@ from dataclasses import replace
 
 import engines
 import pytest
+from backups import column
+from container_checks import owners
 from engines import SECRET, compose, docker_run, podman_run, quadlet, unit
 from influxdb2_fleet import NODE
-from test_backup_twins import DIRECTORY, back_up_and_upgrade, influx_metadata, manifests
-from test_manual_rollbacks import blocks
-from test_restore import column
+from manual import blocks
+from mounted_backups import back_up_and_upgrade, manifests
+from reader import DIRECTORY
+from server_state import influx_metadata
+from vendor_versions import NEW, OLD
 
 from dbfleet_lab.clients.churn import CouchChurn, InfluxChurn
 from dbfleet_lab.shell import wait_until
 
 pytestmark = engines.needs_engines
 
-OLD, NEW = "1.8.10", "1.12.4"
 NEIGHBOR = f"""services:
   neighbor:
     image: influxdb:{NEW}
@@ -58,10 +61,6 @@ def restore(one, refusal=""):
 
 def started(one, name):
     return one.sh(NODE, "docker inspect -f '{{.Id}} {{.State.Running}} {{.State.StartedAt}}' " + name)
-
-
-def owners(one):
-    return set(one.inside(NODE, "find", "/var/lib/influxdb", "-maxdepth", "2", "-printf", "%U:%G ").split())
 
 
 def destroy(one, node):

@@ -11,11 +11,11 @@ import re
 
 import engines
 import pytest
+from container_checks import succeeded
 from engines import HOSTS, SECRET
 from influxdb2_fleet import NODE, verified
 from runs import phrase
-from test_container_traps import DATA, NEW, OLD, QUIET, Small
-from test_containers import succeeded
+from small_container import DATA, NEW, OLD, QUIET, Small
 
 pytestmark = engines.needs_engines
 

@@ -10,11 +10,11 @@ from contextlib import closing
 
 import engines
 from conftest import PODMAN, succeed
+from container_checks import contents, succeeded
 from engines import HOSTS, SECRET, InfluxHost, Server, compose, quadlet
 from influxdb2_fleet import NODE, SETUP, verified
 from runs import FindingId, phrase
-from test_container_traps import DATA, QUIET, Small
-from test_containers import contents, succeeded
+from small_container import DATA, QUIET, Small
 
 from dbfleet_lab.containers.node import container_name
 from dbfleet_lab.datasets import production

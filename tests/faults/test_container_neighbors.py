@@ -12,10 +12,11 @@ from contextlib import contextmanager
 import engines
 import pytest
 import yaml
+from backups import DIRECTORY
+from couchdb_fleet import Cluster
 from engines import SECRET, START, Hosts, Server, compose, docker_run
-from test_cloudant_db import Cluster
-from test_restore import DIRECTORY
-from test_shared_hosts import GROUPS, NODE, Host, backed_up, succeeded
+from outcomes import succeeded
+from shared_host_fleet import GROUPS, NODE, Host, backed_up
 
 from dbfleet_lab.clients.influxdb_api import Influx
 

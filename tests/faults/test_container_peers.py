@@ -5,9 +5,9 @@
 """A restored CouchDB in a container gets in step with its replication peer."""
 
 import engines
-from test_couchdb_service import FIRST
-from test_restore import DIRECTORY
-from test_restored_peers import choose_afterwards, servers
+from backups import DIRECTORY
+from replication_peers import choose_afterwards, servers
+from vendor_versions import FIRST
 
 pytestmark = engines.needs_engines
 

@@ -9,9 +9,9 @@ from dataclasses import dataclass
 
 import engines
 import pytest
+from container_checks import succeeded
 from engines import HOSTS, SECRET, Hosts
 from runs import FindingId
-from test_containers import succeeded
 
 pytestmark = engines.needs_engines
 

@@ -8,15 +8,12 @@ from contextlib import closing
 from dataclasses import replace
 
 import engines
+import planted_secrets
 import pytest
 from influxdb2_fleet import NODE
-from test_secrets import (  # pylint: disable=unused-import
-    DESTINATIONS,
-    VERBOSE,
-    plant_in_couchdb,
-    recorded_events,  # noqa: F401
-    require_no_secrets,
-)
+from planted_secrets import DESTINATIONS, VERBOSE, plant_in_couchdb, require_no_secrets
+
+recorded_events = planted_secrets.recorded_events
 
 pytestmark = engines.needs_engines
 

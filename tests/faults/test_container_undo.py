@@ -6,12 +6,14 @@
 
 import engines
 import pytest
+from backups import causes
+from container_checks import owners
 from engines import SECRET, compose, docker_run
 from influxdb2_fleet import NODE
-from test_backup_twins import influx_metadata
-from test_container_backups import NEW, OLD, owners
-from test_restore import causes
-from test_undo import UNDO, back_up_and_upgrade, restore_and_write, succeed, write_newer_data
+from outcomes import succeed
+from restore_undo import UNDO, back_up_and_upgrade, restore_and_write, write_newer_data
+from server_state import influx_metadata
+from vendor_versions import NEW, OLD
 
 pytestmark = engines.needs_engines
 

@@ -12,28 +12,18 @@ from typing import Any
 import engines
 import pytest
 from conftest import Fleet, wait_for_workers
-from engines import SECRET, CouchHosts, Define, InfluxHost, compose, docker_run, podman_run, quadlet, unit
+from container_checks import VERSIONS, contents, succeeded
+from engines import Define, InfluxHost, compose, docker_run, podman_run, quadlet, unit
 from influxdb2_fleet import NODE, verified
-from runs import Run
 from swaps import Freeze, SwapStep, kill_run_and_swap, kill_swap
 
 from dbfleet_lab.clients.couch_load import FAILED, Load
 from dbfleet_lab.clients.couchdb_api import Couch
 from dbfleet_lab.clients.influxdb2_api import metadata
-from dbfleet_lab.datasets.couch_fixture import ADMIN, DATABASES
+from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.shell import LabError
 
 pytestmark = engines.needs_engines
-
-VERSIONS = {"v1": ("1.8.10", "1.12.4"), "v2": ("2.7.12", "2.9.1")}
-
-
-def succeeded(run: Run) -> Run:
-    """Require that the run changed every node, and that it revealed no secret."""
-    assert run.code == 0, run.text
-    assert set(run.statuses().values()) == {"done"}, run.text
-    assert not run.exposed(SECRET)
-    return run
 
 
 def lasts(one: InfluxHost, version: str) -> None:
@@ -142,19 +132,6 @@ class Balanced(Couch):
             if healthy:
                 return node._call(*arguments, **options)
         raise LabError("no node is healthy")
-
-
-def contents(cluster: CouchHosts) -> list[Any]:
-    """Return each node's identity, a setting made at run time, and the fixture's documents."""
-    settings = (("couchdb", "uuid"), ("chttpd_auth", "secret"), ("couchdb", "max_dbs_open"))
-    return [
-        (
-            [couch.get("_node", "_local", "_config", *setting) for setting in settings],
-            [couch.post(one.name, "_all_docs", body={"include_docs": True})["rows"] for one in DATABASES],
-            [couch.get(one.name, "_security") for one in DATABASES],
-        )
-        for couch in cluster.couches(list(cluster.hosts))
-    ]
 
 
 @pytest.mark.parametrize(("step", "playbook"), [(SwapStep("ready"), "recover"), (SwapStep("stop"), "couchdb")])

@@ -13,15 +13,17 @@ import json
 import os
 from pathlib import Path
 
+import cloudant_local_fleet
+import couchdb_fleet as couchdb
 import defaults
+import haproxy_fleet as balancers
 import influxdb2_fleet
+import influxdb_enterprise_fleet as enterprise
+import influxdb_legacy_fleet as legacy
 import pytest
-import test_cloudant_db as couchdb
-import test_cloudant_lb as balancers
-import test_influxdb_enterprise as enterprise
-import test_influxdb_legacy as legacy
 from conftest import CORE, installation
-from test_cloudant_local import local  # noqa: F401  # pylint: disable=unused-import
+
+local = cloudant_local_fleet.local
 
 pytestmark = [
     pytest.mark.skipif(CORE != defaults.CORE, reason="each payload has Ansible's own code, whose size differs"),

@@ -6,9 +6,9 @@
 
 from __future__ import annotations
 
-from test_cloudant_db import Start
-from test_couchdb_lockout import needs
-from test_couchdb_service import LAST, logs_in, passed, sign_up, start, upgrade
+from couchdb_actions import logs_in, passed, sign_up, start, upgrade
+from couchdb_fleet import Start
+from vendor_versions import LAST, needs
 
 SOURCE = "2.3.1"
 ACCEPTED = ["clients-unchecked"]  # the lab logs no requests

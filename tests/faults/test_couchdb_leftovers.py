@@ -5,10 +5,10 @@
 from __future__ import annotations
 
 import pytest
+from backups import back_up
+from couchdb_fleet import NODES, Cluster, Start
 from influxdb2_fleet import target
-from test_cloudant_db import NODES, Cluster
-from test_rebuild import ACCEPTED, LOST, Start, start
-from test_restore import back_up
+from rebuild_fleet import ACCEPTED, LOST, start
 
 from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.packaging import vendor_packages

@@ -8,24 +8,18 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from couchdb_actions import passed, restart, start, upgrade
+from couchdb_fleet import OK, Cluster, Start, is_whole, package
 from runs import phrase
-from test_cloudant_db import OK, Cluster, Start, is_whole, package
-from test_couchdb_service import FIRST, LAST, passed, restart, start, upgrade
 from triggers import step, wait_for
+from vendor_versions import FIRST, LAST, needs
 
 from dbfleet_lab.datasets.couch_fixture import ADMIN
-from dbfleet_lab.packaging import variants, vendor_packages
+from dbfleet_lab.packaging import variants
 from dbfleet_lab.shell import wait_until
 
 NAMED = phrase("authentication lockout")
 REQUEST = f"curl -s -u {ADMIN[0]}:former http://127.0.0.1:5984/_session"
-
-
-def needs(*versions: str) -> pytest.MarkDecorator:
-    return pytest.mark.skipif(
-        not {*versions} <= {*vendor_packages.versions("couchdb")},
-        reason="needs Apache's packages in DBFLEET_LAB_PACKAGES",
-    )
 
 
 def start_locking(fleet: Start) -> Cluster:

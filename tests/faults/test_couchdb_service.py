@@ -16,25 +16,24 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from threading import Event, Thread
-from typing import Any
 from urllib.error import HTTPError
 from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
 from conftest import wait_for_workers
-from runs import FindingId, Run, phrase
+from couchdb_actions import ETC, logs_in, passed, restart, roll_back, sign_up, start, upgrade
+from couchdb_fleet import MAINTENANCE, NEW, OK, OLD, Cluster, Start, Watch, is_whole, noticed_nothing, package
+from runs import FindingId, phrase
 from swaps import SwapStep, kill_run_and_swap, swap
-from test_cloudant_db import MAINTENANCE, NEW, OK, OLD, Cluster, Start, Watch, is_whole, noticed_nothing, package
 from triggers import kill_at, step
+from vendor_versions import FIRST, LAST, MIDDLE
 
 from dbfleet_lab.clients.couch_load import FAILED
 from dbfleet_lab.clients.couchdb_api import Couch
 from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.packaging import vendor_packages
-from dbfleet_lab.shell import LabError, wait_until
+from dbfleet_lab.shell import wait_until
 
-FIRST, MIDDLE, LAST = "3.3.1", "3.4.3", "3.5.2"
-ETC = "/opt/couchdb/etc"
 needs_vendor = pytest.mark.skipif(
     not {FIRST, MIDDLE, LAST} <= set(vendor_packages.versions("couchdb")),
     reason="needs Apache's packages in DBFLEET_LAB_PACKAGES",
@@ -45,44 +44,8 @@ needs_first_and_last = pytest.mark.skipif(
 )
 
 
-def start(fleet: Start, version: str, nodes: int = 1) -> Cluster:
-    options = ("--product", "couchdb", "--version", version, "--nodes", str(nodes), "--balancers", str(int(nodes > 1)))
-    return fleet(*options, kind=Cluster, cloudant_db_ready_timeout=60)
-
-
-def restart(one: Cluster, script: str) -> None:
-    """Edit the first node's files as an operator would."""
-    one.sh("db1", f"set -e; cd {ETC}; {script}; systemctl restart couchdb")
-    wait_until("CouchDB responds", lambda: one.couch("db1").up()["status"] == OK)
-
-
-def upgrade(one: Cluster, version: str, *options: str, **extra: Any) -> Run:
-    return one.run(*options, fleet_target_version=version, fleet_package=package(version), **extra)
-
-
-def roll_back(one: Cluster, *options: str, **extra: Any) -> Run:
-    return one.run(*options, playbook="rollback", fleet_hosts="cloudant_db", **extra)
-
-
-def passed(one: Cluster, run: Run, version: str) -> None:
-    assert run.code == 0, run.text[-6000:]
-    is_whole(one, version)
-
-
 def settings(one: Cluster) -> dict[str, dict[str, str]]:
     return one.couch("db1").get("_node", "_local", "_config")
-
-
-def sign_up(one: Cluster, name: str) -> None:
-    user = {"name": name, "password": f"pw-{name}", "roles": [], "type": "user"}
-    one.couch("db1").put("_users", f"org.couchdb.user:{name}", body=user)
-
-
-def logs_in(one: Cluster, name: str) -> bool:
-    try:
-        return Couch(one.address("db1"), (name, f"pw-{name}")).get("_session")["userCtx"]["name"] == name
-    except LabError:
-        return False
 
 
 def as_package_script(one: Cluster, script: str) -> None:

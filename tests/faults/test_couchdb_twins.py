@@ -17,9 +17,9 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 
 import pytest
-from test_cloudant_db import OK, Cluster, Start
-from test_couchdb_lockout import needs
-from test_couchdb_service import FIRST, LAST, MIDDLE, passed, roll_back, sign_up, upgrade
+from couchdb_actions import passed, roll_back, sign_up, upgrade
+from couchdb_fleet import OK, Cluster, Start
+from vendor_versions import FIRST, LAST, MIDDLE, needs
 
 from dbfleet_lab.clients import pouchdb
 from dbfleet_lab.clients.couchdb_api import PORT

@@ -11,40 +11,16 @@ from contextlib import closing
 
 import engines
 import pytest
+from backup_data import DATA, LINES, fill, fill_influxdb_2, points
+from backups import ACCEPTED, DIRECTORY, RESTORE, back_up, causes, column, restore_default, result
+from couchdb_fleet import Cluster, package
+from host_changes import give_disk
 from influxdb2_fleet import NODE, Fleet2, needs_real_servers, target
-from test_cloudant_db import Cluster, package
-from test_couchdb_lockout import needs
-from test_restore import ACCEPTED, RESTORE, back_up, causes, column, result
-from test_restore_hosts import give_disk
+from vendor_versions import needs
 
-from dbfleet_lab.clients import influxdb2_api
-from dbfleet_lab.datasets import influxdb2_fixture
 from dbfleet_lab.shell import wait_until
 
 pytestmark = pytest.mark.vendor
-
-DIRECTORY = "/var/backups"
-DATA = "/var/lib/influxdb"
-LINES = [f"m v=1 {number * 3600 * 10**9}" for number in range(500)]
-
-
-def fill(one):
-    with closing(one.client()) as client:
-        client.query("CREATE DATABASE d")
-        client.write("d", "autogen", LINES)
-
-
-def fill_influxdb_2(client):
-    org = influxdb2_api.call(client, "GET", "orgs", org=influxdb2_fixture.ORG)["orgs"][0]["id"]
-    influxdb2_api.create_policy(client, org, "d", "autogen")
-    client.write("d", "autogen", LINES)
-
-
-def points(one):
-    with closing(one.client()) as client:
-        client.wait(60)
-        series = client.query("SELECT count(v) FROM m", db="d")
-    return series[0]["values"][0][1] if series else 0
 
 
 def influxdb(fleet, version="1.12.4"):
@@ -67,11 +43,6 @@ def back_up_damaged(one, cause, node=NODE):
     assert cause in manifest(one, report["run"], node)["proof"]["damage"][0]["message"]
     one.sh(node, f"cd {DIRECTORY}/{node}/{report['run']} && sha256sum --quiet -c SHA256SUMS")
     return report["run"]
-
-
-def restore_default(one, expected):
-    run = one.run(**ACCEPTED)
-    assert (run.code, column(run, "backup")) == (0, [expected]), run.text
 
 
 @needs_real_servers

@@ -11,15 +11,14 @@ from typing import Any
 
 import pytest
 from conftest import PODMAN, Fleet, packages, refused, succeed, wait_for_workers
-from influxdb2_fleet import NODE, V1, needs_real_servers, start, target, verified
+from couchdb_fleet import Cluster, is_whole, noticed_nothing, package
+from influxdb2_fleet import NODE, V1, accepts, create_token, needs_real_servers, start, target, verified
+from manual import blocks
+from outcomes import changes_nothing
 from runs import Run
 from swaps import kill_run_in_swap
-from test_cloudant_db import Cluster, is_whole, noticed_nothing, package
-from test_couchdb_lockout import needs
-from test_further_rollbacks import changes_nothing
-from test_influxdb2 import accepts, create_token
-from test_manual_rollbacks import blocks
 from triggers import after, kill_at, step
+from vendor_versions import needs
 
 from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.clients.couch_load import Load

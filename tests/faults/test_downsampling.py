@@ -7,10 +7,9 @@
 from __future__ import annotations
 
 import pytest
-from test_indexes import NODE
-from test_nightly_rollout import needs_influxdb
-from test_rehearse import leftovers, result
-from test_trial import ROLLBACK, node, staging
+from influxdb_fleet import NODE, ROLLBACK
+from trials import leftovers, node, result, staging
+from vendor_versions import needs_influxdb
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.datasets import telegraf

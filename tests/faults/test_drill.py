@@ -6,30 +6,22 @@
 
 from __future__ import annotations
 
-import time
-from contextlib import closing
-from pathlib import Path
-
 import engines
 import pytest
-from conftest import PODMAN
+from backups import ACCEPTED, RESTORE, accepting, back_up, blockers, causes, column, step_with
+from couchdb_fleet import Cluster, package
+from drill_originals import SECRET, Original, Original1, Original2
 from histories.host import Host
 from influxdb2_fleet import NODE, SETUP, V1, Fleet2
-from new_machine import DIRECTORY, carry_backups, empty_machines
+from new_machine import COUCH_LOGIN, NEW_NODE, carry_backups, empty_machines
+from outcomes import succeeded
 from runs import phrase
-from test_after_restore import blockers, step_with
-from test_cloudant_db import Cluster, package
-from test_couchdb_lockout import needs
-from test_new_machine import COUCH_LOGIN, NEW_NODE, succeeded
-from test_restore import ACCEPTED, RESTORE, accepting, back_up, causes, column
+from vendor_versions import needs
 
-from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.clients.couchdb_api import Couch
-from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.containers.node import container_name
 from dbfleet_lab.datasets import couch_fixture
 from dbfleet_lab.datasets.influxdb2_fixture import TOKEN
-from dbfleet_lab.datasets.influxdb_fixture import ADMIN
 from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.packaging.influxdb2_packages import OLD
 from dbfleet_lab.shell import wait_until
@@ -37,100 +29,7 @@ from dbfleet_lab.shell import wait_until
 pytestmark = pytest.mark.vendor
 
 DRILL = {"fleet_restore_drill": True}
-PORT = 9099
-SECRET = "secret-of-a-peer"
 KILL_JOB = """kill -9 $(grep -o '"pid": *[0-9]*' /var/lib/dbfleet/swap.lock | tr -dc 0-9)"""
-
-
-class Original:
-    """A server whose peers are one recorder on its node. paths: the beginning of each one's requests."""
-
-    paths: tuple[str, ...]
-    named: tuple[str, ...]
-    quiet_seconds: int
-    """Longer than any of its senders waits after a start."""
-
-    def __init__(self, one, node=NODE):
-        self.one = one
-        self.node = node
-        self.peer = f"{one.address(node)}:{PORT}"
-        one.variables["fleet_backup_dir"] = DIRECTORY
-        script = Path(__file__).with_name("request_recorder.py").read_text(encoding="utf-8")
-        PODMAN.write(container_name(one.name, node), "/root/recorder.py", script)
-        recorder = f"python3 /root/recorder.py {one.address(node)} {PORT}"
-        outputs = "-p StandardOutput=append:/root/requests -p StandardError=journal"
-        one.sh(node, f"touch /root/requests; systemd-run {outputs} {recorder}")
-
-    def requests_from(self, address):
-        lines = [line.split() for line in self.one.sh(self.node, "cat /root/requests").splitlines()]
-        return [path for client, path in lines if client == address]
-
-    def await_all(self, address, paths=()):
-        """Write to the server at an address, until it has contacted every peer."""
-
-        def has_all():
-            self.write(address)
-            time.sleep(1)
-            seen = self.one.sh(self.node, "cat /root/requests").split()
-            if address != self.one.address(self.node):  # a container has another address on its own host
-                seen = self.requests_from(address)
-            return all(any(request.startswith(path) for request in seen) for path in paths or self.paths)
-
-        wait_until("every peer has had a request", has_all, 120)
-
-    def require_silence(self, address):
-        self.write(address)
-        time.sleep(self.quiet_seconds)
-        assert self.requests_from(address) == []
-
-
-class Original1(Original):
-    paths = ("/subscriber",)
-    named = ('subscription "alerts"',)
-    quiet_seconds = 2
-
-    def client(self, address):
-        client = Influx(address, ADMIN, token=TOKEN)
-        client.wait(120)
-        return closing(client)
-
-    def prepare(self):
-        with self.client(self.one.address(self.node)) as client:
-            client.query("CREATE DATABASE sent")
-            destination = f"http://user:{SECRET}@{self.peer}/subscriber"
-            client.query(f"CREATE SUBSCRIPTION alerts ON sent.autogen DESTINATIONS ALL '{destination}'")
-
-    def write(self, address):
-        with self.client(address) as client:
-            client.write("sent", "autogen", [f"m v=1 {time.time_ns()}"])
-
-
-class Original2(Original1):
-    paths = ("/api/v2/write", "/metrics", "/task", "/slow")
-    named = ('replication "edge"', 'scraper "exporter"', 'task "task"', 'task "slow"', 'notification rule "pager"')
-    quiet_seconds = 12
-
-    def prepare(self):
-        with self.client(self.one.address(self.node)) as client:
-
-            def create(kind, **body):
-                return influxdb2_api.call(client, "POST", kind, {"orgID": org, **body})["id"]
-
-            org = influxdb2_api.listing(client, "orgs", org="lab")[0]["id"]
-            bucket = influxdb2_api.create_policy(client, org, "sent", "autogen")
-            url = f"http://{self.peer}"
-            remote = create("remotes", name="hub", remoteURL=url, remoteAPIToken=SECRET, remoteOrgID=org)
-            ends = {"remoteID": remote, "localBucketID": bucket, "remoteBucketID": bucket}
-            create("replications", name="edge", maxQueueSizeBytes=67108860, **ends)
-            create("scrapers", name="exporter", type="prometheus", url=f"{url}/metrics?key={SECRET}", bucketID=bucket)
-            for name in ("task", "slow"):
-                flux = f'import "array"\nimport "http"\noption task = {{name: "{name}", every: 2s}}\n'
-                flux += f'array.from(rows: [{{status: http.post(url: "{url}/{name}/{SECRET}")}}])'
-                create("tasks", flux=flux)
-            endpoint = {"type": "http", "method": "POST", "authMethod": "none", "status": "active"}
-            hook = create("notificationEndpoints", name="hook", url=f"{url}/rule/{SECRET}", **endpoint)
-            rule = {"type": "http", "every": "2s", "status": "active", "statusRules": [{"currentLevel": "CRIT"}]}
-            create("notificationRules", name="pager", endpointID=hook, **rule)
 
 
 class OriginalCouch(Original):

@@ -9,10 +9,10 @@ import re
 import pytest
 import transcript
 from conftest import packages
+from couchdb_actions import upgrade
+from couchdb_fleet import Cluster
 from influxdb2_fleet import NEW, NODE, OLD, SETUP, V1, needs_real_servers
-from test_cloudant_db import Cluster
-from test_couchdb_service import FIRST, LAST, upgrade
-from test_nightly_rollout import needs_influxdb
+from vendor_versions import FIRST, LAST, needs_influxdb
 
 from dbfleet_lab.datasets.influxdb_fixture import ADMIN
 from dbfleet_lab.packaging import vendor_packages

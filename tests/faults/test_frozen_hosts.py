@@ -8,27 +8,16 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 
 import defaults
 import pytest
-from conftest import PODMAN, Fleet, succeed
+from conftest import Fleet
+from host_changes import frozen
 from swaps import swap
 from triggers import step, wait_for
 
-from dbfleet_lab.containers.node import container_name
 from dbfleet_lab.shell import wait_until
-
-
-@contextmanager
-def frozen(one: Fleet, node: str) -> Iterator[None]:
-    container = container_name(one.name, node)
-    succeed(PODMAN.argv("pause", container))
-    try:
-        yield
-    finally:
-        succeed(PODMAN.argv("unpause", container))
 
 
 @pytest.mark.sample

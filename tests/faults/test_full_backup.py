@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import json
 
-from test_cloudant_db import NEW, OLD, Cluster, package
-from test_couchdb_lockout import needs
+from couchdb_fleet import NEW, OLD, Cluster, package
+from vendor_versions import needs
 
 from dbfleet_lab.shell import wait_until
 

@@ -11,14 +11,13 @@ import shlex
 
 import pytest
 from conftest import refused
+from couchdb_fleet import Cluster, package
 from influxdb2_fleet import NODE, V1, needs_real_servers, start, target, verified
+from influxdb_fleet import ROLLBACK, measurements, query, write
+from manual import blocks
+from outcomes import changes_nothing, succeed
 from runs import FindingId
-from test_cloudant_db import Cluster, package
-from test_couchdb_lockout import needs
-from test_manual_rollbacks import blocks
-from test_troubleshooting import measurements, write
-from test_undo import succeed
-from test_verification import ROLLBACK, query
+from vendor_versions import needs
 
 from dbfleet_lab.datasets.influxdb2_fixture import ORG, TOKEN
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
@@ -28,13 +27,6 @@ LATER = target("1.8.10", "influxdb_1.8.10_amd64.deb")
 
 def versions(fleet):
     return [fleet.version(host).strip() for host in fleet.hosts]
-
-
-def changes_nothing(fleet, **variables):
-    before = [fleet.sh(host, "pidof influxd beam.smp") for host in fleet.hosts]
-    run = fleet.run(**variables)
-    assert (run.code, set(run.statuses().values())) == (0, {"nothing"}), run.text
-    assert [fleet.sh(host, "pidof influxd beam.smp") for host in fleet.hosts] == before
 
 
 def choices(run):

@@ -8,15 +8,15 @@ import re
 from collections.abc import Callable
 from typing import Any
 
+import cloudant_local_fleet as cloudant
+import couchdb_fleet as couchdb
+import haproxy_fleet as haproxy
+import influxdb_enterprise_fleet as enterprise
+import influxdb_join_fleet as join
+import influxdb_legacy_fleet as legacy
+import influxdb_to_enterprise_fleet as transfer
+import package_sources as rpm
 import pytest
-import test_cloudant_db as couchdb
-import test_cloudant_lb as haproxy
-import test_cloudant_local as cloudant
-import test_influxdb_enterprise as enterprise
-import test_influxdb_join as join
-import test_influxdb_legacy as legacy
-import test_influxdb_to_enterprise as transfer
-import test_rpm as rpm
 from conftest import Fleet, packages
 
 from dbfleet_lab.clients.influxdb_load import Prober

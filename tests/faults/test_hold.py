@@ -5,9 +5,10 @@
 """fleet_hold against the real package managers, and the hand-back."""
 
 import pytest
+from host_changes import put
 from influxdb2_fleet import NODE, V1, start, target
-from test_host_rules import NEW, done, put
-from test_rpm import BOTH, FRESH, REPOSITORIES, TOOLS
+from outcomes import done
+from package_sources import BOTH, FRESH, NEW, REPOSITORIES, TOOLS
 
 from dbfleet_lab.packaging import variants
 from dbfleet_lab.packaging.influxdb2_packages import OLD as V2

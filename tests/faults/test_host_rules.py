@@ -4,40 +4,27 @@
 
 from __future__ import annotations
 
-import subprocess
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import couchdb_fleet as couchdb
+import influxdb_enterprise_fleet as enterprise
 import pytest
-import test_cloudant_db as couchdb
-import test_influxdb_enterprise as enterprise
-from conftest import LAB, Fleet, packages, refused
-from runs import Run, phrase
+from conftest import Fleet, packages, refused
+from host_changes import put
+from outcomes import done
+from package_sources import BOTH, NEW, OLD, REPOSITORIES, TOOLS
+from runs import phrase
 from swaps import SwapStep, kill_run_and_swap
-from test_couchdb_lockout import needs
-from test_rpm import BOTH, REPOSITORIES, TOOLS
+from vendor_versions import needs
 
 from dbfleet_lab.packaging import variants
 
 Start = Callable[..., Any]
-OLD, NEW = packages() / "influxdb_1.3.9_amd64.deb", packages() / "influxdb_1.4.3_amd64.deb"
 OFFERED = {"repository": "influxdb"}
 UNIT = "/lib/systemd/system/influxdb.service"
 KEY = "gpg -q --batch --passphrase '' --quick-generate-key lab@localhost rsa2048 sign; gpg --armor --export > /srv/lab.asc"
-
-
-def put(one: Fleet, node: str, *files: Path) -> None:
-    """Copy files to /srv/lab."""
-    for file in files:
-        script = f"mkdir -p /srv/lab; cat > /srv/lab/{file.name}"
-        subprocess.run([LAB, "exec", one.name, node, "--", "sh", "-c", script], input=file.read_bytes(), check=True)
-
-
-def done(one: Fleet, status: str = "done", **extra: Any) -> Run:
-    run = one.run(**extra)
-    assert (run.code, set(run.statuses().values())) == (0, {status}), run.text
-    return run
 
 
 @pytest.mark.sample

@@ -5,12 +5,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Any
 
 import pytest
 from conftest import Fleet
-from influxdb2_fleet import NODE, V1, Fleet2, needs_real_servers, start, target, verified
+from influxdb2_fleet import NODE, V1, Fleet2, accepts, create_token, needs_real_servers, start, target, verified
 
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.clients import influxdb2_api as api
@@ -55,15 +55,6 @@ def exposed(one: Fleet2) -> list[str]:
         f"{grep} -rls --exclude='influxd.bolt*' --exclude='*bolt' /var/lib/dbfleet /var/log /etc /tmp /var/tmp /root"
     )
     return found + one.sh(NODE, f"{on_node}; journalctl -o export | {grep} -a; true").splitlines()
-
-
-def accepts(influx: Influx, token: str) -> bool:
-    return replace(influx, credentials=None, token=token).request("GET", "/api/v2/buckets", {}).status == 200
-
-
-def create_token(influx: Influx, org: str, bucket: str, description: str) -> dict[str, Any]:
-    body = {"orgID": org, "description": description, "permissions": api.permissions(org, [bucket], "ALL PRIVILEGES")}
-    return api.call(influx, "POST", "authorizations", body)
 
 
 def count(influx: Influx, database: str) -> int:

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import shlex
 
-import test_influxdb_to_enterprise as migration
+import influxdb_to_enterprise_fleet as migration
+from influxdb_join_fleet import add_names
+from influxdb_to_enterprise_fleet import Server, finished
 from runs import Run, phrase
-from test_influxdb_join import add_names
-from test_influxdb_to_enterprise import Server, finished
 
 server = migration.server
 

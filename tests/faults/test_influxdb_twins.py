@@ -22,6 +22,7 @@ from conftest import succeed
 from influxdb2_fleet import NODE, Fleet2, needs_real_servers, verified
 from runs import Run
 from triggers import is_in, step
+from vendor_versions import package_of
 
 from dbfleet_lab.influx_twins.trio import Trio, seeds
 from dbfleet_lab.influx_twins.twin import Twin
@@ -29,7 +30,6 @@ from dbfleet_lab.influx_twins.work import FINAL_AFTER
 from dbfleet_lab.loopback.influx_server import InfluxServer
 from dbfleet_lab.loopback.influxd import Influxd
 from dbfleet_lab.loopback.influxd2 import Influxd2
-from dbfleet_lab.packaging import vendor_packages
 
 pytestmark = needs_real_servers
 
@@ -40,13 +40,6 @@ SWAPS = (
     step("influxdb2.swap"),
     step("influxdb2.restore"),
 )
-
-
-def package_of(product: str, version: str) -> str:
-    for package in vendor_packages.packages():
-        if (package.product, package.version) == (product, version):
-            return str(package.file)
-    return pytest.skip(f"needs the real package of {version} in DBFLEET_LAB_PACKAGES")
 
 
 def loopback_servers(product: str, version: str, folder: Path) -> list[InfluxServer]:

@@ -15,11 +15,11 @@ from dataclasses import replace
 
 import yaml
 from conftest import TESTS, installation, lab, own_hosts, packages, wait_for_workers
+from influxdb_enterprise_fleet import Cluster
+from influxdb_legacy_fleet import Legacy
+from metastore_fleet import RECORDED, holdings
 from runs import launch, phrase
 from swaps import swap
-from test_influxdb_enterprise import Cluster
-from test_influxdb_legacy import Legacy
-from test_metastore import RECORDED, holdings
 from triggers import after, has_reached, step
 
 from dbfleet_lab.shell import wait_until

@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 
 import yaml
-from test_cloudant_db import Cluster
+from couchdb_fleet import Cluster
 
 VAULT = "$ANSIBLE_VAULT;1.1;AES256\n3031\n"
 

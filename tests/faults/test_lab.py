@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 from conftest import CORE, installation
-from test_cloudant_db import Cluster
+from couchdb_fleet import Cluster
 
 from dbfleet_lab.shell import PATIENCE
 

@@ -9,7 +9,7 @@ from threading import Thread
 import defaults
 import pytest
 from conftest import TESTS, wait_for_workers
-from test_cloudant_db import Cluster
+from couchdb_fleet import Cluster
 from triggers import kill_at, step
 
 EXAMPLES = TESTS.parent / "docs" / "examples" / "hooks"

@@ -8,27 +8,16 @@ import re
 import signal
 import subprocess
 from contextlib import suppress
-from functools import cache
 
 import pytest
 import simulated
 import user
 from conftest import CORE, WORKER
+from lock_runners import NEW_CONTAINER, installation, with_quick_renewals
 from runs import launch, phrase
 from triggers import SOAK, wait_for
 
 from dbfleet_lab.shell import wait_until
-
-NEW_CONTAINER = ["unshare", "--pid", "--fork", "--mount-proc"]
-
-
-def with_quick_renewals(installed):
-    keeper = next(installed.folder.glob("**/_ansible/keeper.py"))
-    keeper.write_text(re.sub(r"(?m)^(INTERVAL|PULSE) = .*", r"\1 = 2", keeper.read_text()))
-    return installed
-
-
-installation = cache(lambda: with_quick_renewals(simulated.install(CORE, f"locks-{WORKER}")))
 
 
 class Runners:

@@ -4,13 +4,10 @@
 
 from __future__ import annotations
 
-import re
-import textwrap
-
 import pytest
-from conftest import TESTS
+from couchdb_fleet import MAINTENANCE, Cluster, is_whole, package
 from influxdb2_fleet import NODE, V1, needs_real_servers, start, verified
-from test_cloudant_db import MAINTENANCE, Cluster, is_whole, package
+from manual import blocks
 
 from dbfleet_lab.clients.couchdb_api import Couch
 from dbfleet_lab.datasets import couch_fixture
@@ -23,12 +20,6 @@ from dbfleet_lab.shell import wait_until
 pytestmark = pytest.mark.vendor
 
 COUCHDB_OLD, COUCHDB_NEW = "3.3.1", "3.5.2"
-
-
-def blocks(page, heading):
-    """Return the shell blocks between a heading and the next one."""
-    section = (TESTS.parent / "docs" / page).read_text("utf-8").split(f"# {heading}\n")[1].split("\n##")[0]
-    return [textwrap.dedent(block) for block in re.findall(r"(?s)```sh\n(.*?) *```", section)]
 
 
 @needs_real_servers

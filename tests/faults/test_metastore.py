@@ -12,39 +12,13 @@ from typing import Any
 
 import pytest
 from conftest import BAD, TESTS, Fleet, lab, packages, wait_for_workers
+from metastore_fleet import QUERIES, RECORDED, ask, holdings, settle
 from runs import FindingId, phrase
 from swaps import SwapStep, act_in_swap, kill_run_and_swap
 from triggers import SWAP, kill_at, step
 
 from dbfleet_lab.clients.influxdb_api import Influx
-from dbfleet_lab.shell import PATIENCE, wait_until
-
-RECORDED = ("--version", "0.11.1", "--data", "recorded")
-
-
-def ask(fleet: Fleet, query: str) -> list[dict[str, Any]]:
-    """Return what a query answers on the node, series by series, without what differs between the releases."""
-    answer = json.loads(fleet.sh("influx1", f"curl -sG http://127.0.0.1:8086/query --data-urlencode 'q={query}'"))
-    assert "error" not in json.dumps(answer), answer
-    series = [one for result in answer["results"] for one in result.get("series", [])]
-    return sorted(({**one, "values": sorted(map(json.dumps, one.get("values", [])))} for one in series), key=json.dumps)
-
-
-QUERIES = [
-    "SHOW DATABASES",
-    "SHOW USERS",
-    'SHOW GRANTS FOR "reader"',
-    'SHOW GRANTS FOR "writer"',
-    "SHOW CONTINUOUS QUERIES",
-    "SHOW SUBSCRIPTIONS",
-    'SELECT * FROM "metrics".."cpu"',
-    'SELECT * FROM "app".."events"',
-]
-
-
-def holdings(fleet: Fleet) -> dict[str, Any]:
-    return {query: ask(fleet, query) for query in QUERIES}
-
+from dbfleet_lab.shell import PATIENCE
 
 CREATE = "curl -s -XPOST http://127.0.0.1:8086/query --data-urlencode 'q=CREATE DATABASE {name}'"
 
@@ -116,13 +90,6 @@ CONVERT: dict[str, Any] = {"influxdb_convert_shards": True}
 def rows(fleet: Fleet) -> dict[str, list[str]]:
     """Return the rows of the databases that were recorded with each of the engines."""
     return {name: ask(fleet, f'SELECT * FROM "{name}".."cpu"')[0]["values"] for name in ("db_b1", "db_bz1", "db_tsm1")}
-
-
-def settle(fleet: Fleet) -> None:
-    """Wait for the server's first statistics, 10 to 20 seconds after its start. Their new shard changes the metadata."""
-    # Repeated queries would count as a client in the server's log.
-    find_shard = "find /var/lib/influxdb/data -path '*/_internal/monitor/*'"
-    wait_until("the server has stored statistics", lambda: bool(fleet.sh("influx1", find_shard)))
 
 
 def shard_files(fleet: Fleet) -> str:

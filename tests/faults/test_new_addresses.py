@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import json
 
+from couchdb_documents import database_state, request
+from couchdb_fleet import NODES, Cluster
+from manual import blocks
+from mounted_backups import back_up_to_the_mount
 from new_machine import empty_machines
 from reader import as_root, attempt_as_root, filled_in, share_backups
-from test_backup_recipes import COUCHDB, back_up_to_the_mount, database_state, request
-from test_cloudant_db import NODES, Cluster
-from test_couchdb_lockout import needs
-from test_manual_rollbacks import blocks
+from vendor_versions import COUCHDB, needs
 
 from dbfleet_lab.datasets import couch_fixture
 from dbfleet_lab.shell import wait_until

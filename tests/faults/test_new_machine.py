@@ -12,35 +12,28 @@ from contextlib import closing
 
 import engines
 import pytest
+from backups import ACCEPTED, RESTORE, accepting, back_up, blockers, causes, column, start_couchdb, step_with
 from conftest import lab, packages
+from couchdb_actions import sign_up
+from couchdb_fleet import NODES, Cluster
 from influxdb2_fleet import NODE, V1, Fleet2, start
-from new_machine import DIRECTORY, carry_backups, empty_machines, set_host_variables
+from new_machine import COUCH_LOGIN, DIRECTORY, NEW_NODE, carry_backups, empty_machines, set_host_variables
+from outcomes import succeeded
 from runs import phrase
-from test_after_restore import blockers, step_with
-from test_backup_twins import influx_metadata
-from test_cloudant_db import NODES, Cluster
-from test_couchdb_service import sign_up
-from test_restore import ACCEPTED, RESTORE, accepting, back_up, causes, column, start_couchdb
+from server_state import influx_metadata
 
 from dbfleet_lab.clients.couchdb_api import Couch
 from dbfleet_lab.clients.influxdb_api import Influx
-from dbfleet_lab.datasets import couch_fixture, production
+from dbfleet_lab.datasets import production
 from dbfleet_lab.datasets.influxdb2_fixture import TOKEN
 from dbfleet_lab.datasets.influxdb_fixture import ADMIN
 from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.packaging.influxdb2_packages import OLD
 from dbfleet_lab.shell import wait_until
 
-NEW_NODE = "new1"
 DEBIAN_13 = ("--image", "debian13")
 MOVED = accepting("copy-sends")
 """The lab's InfluxDB has a subscription."""
-COUCH_LOGIN = {"cloudant_db_admin_user": couch_fixture.ADMIN[0], "cloudant_db_admin_password": couch_fixture.ADMIN[1]}
-
-
-def succeeded(run):
-    assert run.code == 0, run.text
-    return run
 
 
 def take_ids(old, old_node, new, user):

@@ -7,9 +7,9 @@
 from __future__ import annotations
 
 import pytest
+from couchdb_fleet import Cluster
 from influxdb2_fleet import NODE, V1, needs_real_servers, start, target, verified
 from runs import phrase
-from test_cloudant_db import Cluster
 
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
 from dbfleet_lab.provisioning.influxdb import TLS_FOLDER

@@ -13,23 +13,14 @@ import shlex
 import signal
 from collections import Counter
 
-import pytest
-import test_cloudant_db as couchdb
+import couchdb_fleet as couchdb
 import yaml
 from conftest import CORE, TESTS, installation, packages, succeed
+from manual import example
 from runs import launch
-from test_couchdb_lockout import needs
-from test_couchdb_service import FIRST, LAST
-from test_pipelines import example
 from triggers import NODE_FINISHED, SOAK, after, step, wait_for
+from vendor_versions import FIRST, LAST, NEW, OLD, needs, needs_influxdb
 
-from dbfleet_lab.packaging import vendor_packages
-
-OLD, NEW = "1.8.10", "1.12.4"
-needs_influxdb = pytest.mark.skipif(
-    not {OLD, NEW} <= set(vendor_packages.versions("influxdb")),
-    reason="needs InfluxData's packages in DBFLEET_LAB_PACKAGES",
-)
 pytestmark = [needs_influxdb, needs(LAST)]
 PAGE = (TESTS.parent / "docs" / "pipelines.md").read_text(encoding="utf-8")
 [SETTINGS] = re.findall(r"(?s)```yaml\n(.*?)```", PAGE)

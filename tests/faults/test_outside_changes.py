@@ -9,11 +9,11 @@ import subprocess
 
 import pytest
 from conftest import TESTS, installation, packages
+from couchdb_fleet import Cluster
 from histories import owner
 from histories.host import Host
 from influxdb2_fleet import NODE, V1, needs_real_servers, start, target, verified
 from runs import FindingId, phrase
-from test_cloudant_db import Cluster
 
 from dbfleet_lab.packaging import influxdb2_packages, vendor_packages
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD

@@ -10,16 +10,17 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any, NamedTuple
 
+import couchdb_actions as couchdb
+import haproxy_fleet as haproxy
 import influxdb2_fleet
+import influxdb_enterprise_fleet as enterprise
+import influxdb_join_fleet as join
 import pytest
-import test_cloudant_lb as haproxy
-import test_couchdb_service as couchdb
-import test_influxdb_enterprise as enterprise
-import test_influxdb_join as join
 from conftest import Fleet, lab, packages
+from couchdb_fleet import OLD
+from influxdb_legacy_fleet import Legacy
+from package_sources import FRESH, REPOSITORIES, TOOLS
 from runs import FindingId, Run
-from test_influxdb_legacy import Legacy
-from test_rpm import FRESH, REPOSITORIES, TOOLS
 
 Start = Callable[..., Any]
 
@@ -71,7 +72,7 @@ def balancers(fleet: Start) -> Case:
 
 
 def couchdb_with_edited_defaults(fleet: Start) -> Case:
-    one = couchdb.start(fleet, couchdb.OLD)
+    one = couchdb.start(fleet, OLD)
     couchdb.restart(
         one,
         "find . -name '*.ini' -exec sed -i '/^bind_address/d' {} +;"

@@ -9,10 +9,10 @@ import re
 from collections.abc import Callable
 
 from conftest import Fleet, wait_for_workers
+from haproxy_fleet import package, running, version
+from influxdb_enterprise_fleet import DATA, METAS, OPTIONS, ROLLBACK, Cluster
+from influxdb_legacy_fleet import NEW, OLD, SHARED, Legacy, fill
 from runs import Run
-from test_cloudant_lb import package, running, version
-from test_influxdb_enterprise import DATA, METAS, OPTIONS, ROLLBACK, Cluster
-from test_influxdb_legacy import NEW, OLD, SHARED, Legacy, fill
 from triggers import kill_at, module, step
 
 from dbfleet_lab.clients.influxdb_api import Influx

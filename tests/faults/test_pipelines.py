@@ -20,20 +20,16 @@ from string import Template
 import pexpect
 import pytest
 import yaml
-from conftest import TESTS
-from test_engine import Simulation, installation
-from test_locks import NEW_CONTAINER
-from test_locks import installation as quick_installation
+from lock_runners import NEW_CONTAINER
+from lock_runners import installation as quick_installation
+from manual import example
+from simulated_fleet import Simulation, installation
 
 from dbfleet_lab.shell import PATIENCE, wait_until
 
 TARGET = {"fleet_target_version": "1.4.3", "fleet_package": {"repository": "influxdb"}}
 UPGRADES = ["upgrade a1", "upgrade b1"]
 GO = "Verdict: go. 2 nodes"
-
-
-def example(name):
-    return yaml.safe_load((TESTS.parent / "docs" / "examples" / "pipelines" / f"{name}.yml").read_text("utf-8"))
 
 
 class Project:

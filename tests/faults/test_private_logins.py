@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import re
 
+import couchdb_fleet as couchdb
 import pytest
-import test_cloudant_db as couchdb
 
 from dbfleet_lab.shell import wait_until
 

@@ -15,8 +15,8 @@ from typing import Any
 
 import pytest
 from conftest import LAB, TESTS, Fleet, packages
+from influxdb_legacy_fleet import LATER, NEW, OLD, SHARED, Legacy, back, done, fill, rollback
 from runs import Run
-from test_influxdb_legacy import LATER, NEW, OLD, SHARED, Legacy, back, done, fill, rollback
 from triggers import Moment, after, is_in, kill_at, step
 
 from dbfleet_lab.clients.influxdb_api import Influx

@@ -15,13 +15,13 @@ import signal
 from contextlib import ExitStack, contextmanager
 from types import SimpleNamespace
 
+import couchdb_fleet as couchdb
 import pytest
-import test_cloudant_db as couchdb
 import yaml
 from conftest import Fleet, packages, wait_for_workers
-from test_frozen_hosts import frozen
-from test_nightly_rollout import NEW, OLD, needs_influxdb
+from host_changes import frozen
 from triggers import SOAK, after, has_reached, step, wait_for
+from vendor_versions import NEW, OLD, needs_influxdb
 
 from dbfleet_lab.clients.couch_load import Load
 from dbfleet_lab.clients.influxdb_load import Writer

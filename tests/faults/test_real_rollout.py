@@ -6,14 +6,13 @@
 
 import json
 
+import couchdb_actions as couchdb
 import engines
 import pytest
-import test_couchdb_service as couchdb
 from conftest import packages
+from influxdb_fleet import FLUSH
 from runs import phrase
-from test_couchdb_lockout import needs
-from test_nightly_rollout import NEW, OLD, needs_influxdb
-from test_verification import FLUSH
+from vendor_versions import FIRST, LAST, NEW, OLD, needs, needs_influxdb
 
 pytestmark = pytest.mark.vendor
 
@@ -31,10 +30,10 @@ def require_relapse(run):
     assert phrase("has crashed") + " 1 " in node["reason"]
 
 
-@needs(couchdb.LAST)
+@needs(LAST)
 def test_couchdb_crashes_after_its_upgrade(fleet, tmp_path):
-    one = couchdb.start(fleet, couchdb.FIRST)
-    require_relapse(couchdb.upgrade(one, couchdb.LAST, fleet_hook_always=crash_hook(tmp_path, "beam.smp")))
+    one = couchdb.start(fleet, FIRST)
+    require_relapse(couchdb.upgrade(one, LAST, fleet_hook_always=crash_hook(tmp_path, "beam.smp")))
 
 
 @engines.needs_engines

@@ -7,13 +7,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
-from typing import Any
 
 import engines
 import pytest
 import yaml
+from backups import DIRECTORY, back_up, causes, column
 from conftest import PODMAN, succeed
+from couchdb_fleet import MAINTENANCE, NEW, OK, OLD, Cluster, Start, Watch, noticed_nothing, package
 from new_machine import carry_backups, empty_machines
 from rebuild_clients import (
     PRIVATE,
@@ -26,34 +26,16 @@ from rebuild_clients import (
     require_equal_shards,
     require_logins,
 )
+from rebuild_fleet import ACCEPTED, LOST, REBUILD, VERSION, start, wipe
 from runs import phrase
-from test_cloudant_db import MAINTENANCE, NEW, NODES, OK, OLD, Cluster, Watch, noticed_nothing, package
-from test_restore import DIRECTORY, back_up, causes, column
 from triggers import after, kill_at, step
 
 from dbfleet_lab.clients.couchdb_api import Couch
 from dbfleet_lab.containers.node import container_name
 from dbfleet_lab.datasets.couch_fixture import ADMIN
-from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.shell import wait_until
 
-LOST = "db3"
-REBUILD: dict[str, Any] = {"playbook": "restore", "fleet_hosts": LOST}
-ACCEPTED: dict[str, Any] = {**REBUILD, "fleet_accept": "restore-replaces"}
-VERSION = max([NEW, *vendor_packages.versions("couchdb")])
 NEW_COOKIE = "sed -i 's/^-setcookie.*/-setcookie another/' /opt/couchdb/etc/vm.args"
-Start = Callable[..., Cluster]
-
-
-def start(fleet: Start, *options: str, version: str = VERSION) -> Cluster:
-    usual = ("--product", "couchdb", "--version", version, "--nodes", "3", "--balancers", "1")
-    return fleet(*usual, *options, kind=Cluster, fleet_backup_dir=DIRECTORY, fleet_hosts=",".join(NODES))
-
-
-def wipe(one: Cluster) -> None:
-    """Leave a machine without the package, its files and the state directory."""
-    one.sh(LOST, "systemctl stop couchdb; dpkg --purge couchdb 2>&1")
-    one.sh(LOST, "rm -rf /opt/couchdb /var/lib/couchdb /var/log/couchdb /var/lib/dbfleet")
 
 
 def age(one: Cluster) -> str:

@@ -6,26 +6,16 @@
 
 from __future__ import annotations
 
-import json
-
 from conftest import BAD
+from influxdb_fleet import NODE
 from runs import phrase
+from trials import leftovers, result
 
 from dbfleet_lab.shell import wait_until
-
-NODE = "influx1"
 
 
 def footprint(one):
     return {line for line in one.effects(NODE) if not line.startswith(("/var/lib/dbfleet", "/root "))}
-
-
-def leftovers(one):
-    return one.sh(NODE, "pgrep ^trial-; find /var/lib -name trial -o -name '*.dbfleet-snapshots'")
-
-
-def result(run):
-    return json.loads((run.reports / "rehearsal.json").read_text(encoding="utf-8"))["nodes"][0]
 
 
 def test_a_rehearsal_leaves_production_alone_however_it_ends(fleet):

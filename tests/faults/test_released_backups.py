@@ -10,15 +10,14 @@ from dataclasses import replace
 import conftest
 import pytest
 import user
+from backup_data import DATA, LINES, fill, fill_influxdb_2, points
+from backups import ACCEPTED, DIRECTORY, back_up, restore_default
+from couchdb_documents import names, write
+from couchdb_fleet import Cluster
 from influxdb2_fleet import NODE, Fleet2, needs_real_servers
-from new_machine import carry_backups, empty_machines
-from test_cloudant_db import Cluster
-from test_couchdb_lockout import needs
-from test_couchdb_service import LAST
-from test_damaged_backups import DATA, DIRECTORY, LINES, fill, fill_influxdb_2, points, restore_default
-from test_new_machine import NEW_NODE, succeeded
-from test_restore import ACCEPTED, back_up
-from test_restored_peers import names, write
+from new_machine import NEW_NODE, carry_backups, empty_machines
+from outcomes import succeeded
+from vendor_versions import LAST, needs
 
 RELEASES = {"0.6.0": "eaa418e9", "0.7.0": "96a06ce9"}
 TIDY = "--tidy"  # 0.6.0 does not run in a shared inventory

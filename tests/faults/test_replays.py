@@ -8,7 +8,7 @@ import os
 
 import pytest
 from conftest import BAD
-from test_cloudant_db import NEW, OLD, Cluster, noticed_nothing, package
+from couchdb_fleet import NEW, OLD, Cluster, noticed_nothing, package
 from triggers import after, step
 
 pytestmark = pytest.mark.skipif(not os.environ.get("DBFLEET_REPLAY_EVERY"), reason="only for make replays")

@@ -12,14 +12,14 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from statistics import median
 
+import haproxy_fleet as balancers
 import influxdb2_fleet
 import pytest
-import test_cloudant_lb as balancers
 import yaml
-from conftest import own_hosts
-from histories.host import Host
+from conftest import packages
+from couchdb_fleet import NODES, Cluster, is_whole, noticed_nothing
 from influxdb2_fleet import NEW, NODE, OLD, V1, needs_real_servers
-from test_cloudant_db import NODES, Cluster, is_whole, noticed_nothing
+from restarts import V1_CONFIG, V2_CONFIG, begin_restart, hook_file, host_of, require, restart
 from triggers import after, kill_at, step
 
 from dbfleet_lab.cache import Cache
@@ -34,33 +34,10 @@ EXAMPLE = Path(__file__).parents[2] / "docs/examples/hooks/patch_and_reboot.yml"
 COUCHDB = "3.3.1"
 INI = "/opt/couchdb/etc/local.ini"
 HAPROXY_CONFIG = "/etc/haproxy/haproxy.cfg"
-V1_CONFIG, V2_CONFIG = "/etc/influxdb/influxdb.conf", "/etc/influxdb/config.toml"
-
-
-def restart(one, *options, **extra):
-    return one.run(*options, playbook="restart", **{"fleet_hosts": one.playbook, **extra})
-
-
-def begin_restart(one, **extra):
-    return one.start(playbook="restart", fleet_hosts=one.playbook, **extra)
 
 
 def pids(one, service):
     return [one.sh(node, f"systemctl show {service} -P MainPID") for node in one.hosts]
-
-
-def require(run, *statuses):
-    assert [node["status"] for _name, node in sorted(run.nodes.items())] == list(statuses), run.text
-    assert (run.code == 0) == (set(statuses) <= {"done", "nothing"}), run.text
-
-
-def hook_file(directory, *tasks):
-    (directory / "hook.yml").write_text(json.dumps(tasks))
-    return str(directory / "hook.yml")
-
-
-def host_of(one, node):
-    return Host(node, f"dbfleet-{one.name}-{node}", own_hosts(one.inventory)[node]["ansible_host"])
 
 
 def reboot_hook(directory):
@@ -342,7 +319,7 @@ def test_a_hook_that_fails_or_changes_the_version_holds_the_other_nodes(fleet, t
     require(restart(two, fleet_hook_while_stopped=failing), "failed", "held")
     assert two.version(NODE) == V1
 
-    package = min(balancers.packages().glob("influxdb_1.12.4*.deb"))
+    package = min(packages().glob("influxdb_1.12.4*.deb"))
     copy = {"copy": {"src": str(package), "dest": "/root/new.deb"}}
     upgrading = hook_file(tmp_path, copy, {"command": "dpkg --force-confold -i /root/new.deb"})
     run = restart(two, fleet_hook_while_stopped=upgrading)

@@ -9,13 +9,13 @@ import os
 import sys
 from pathlib import Path
 
+import archive_installs as archives
+import influxdb_enterprise_fleet as enterprise
 import pytest
-import test_archives as archives
-import test_influxdb_enterprise as enterprise
+from cloudant_local_fleet import Local
 from conftest import Fleet, succeed
 from influxdb2_fleet import NODE, V1
-from test_cloudant_local import Local
-from test_restart import V1_CONFIG, begin_restart, hook_file, host_of, require, restart
+from restarts import V1_CONFIG, begin_restart, hook_file, host_of, require, restart
 from triggers import after, kill_at, step
 
 from dbfleet_lab.clients.influxdb_api import Influx
@@ -62,7 +62,7 @@ def test_an_rpm_host_with_an_init_script(fleet, tmp_path):
     is_refused_then_resumed(fleet("--image", "centos6"), tmp_path)
 
 
-@archives.pytestmark
+@archives.needs_binaries
 def test_an_archive(fleet, tmp_path):
     one = fleet("--version", "none", influxdb_admin_user=ADMIN[0], influxdb_admin_password=ADMIN[1])
     archives.unpack(one, NODE, archives.pack(tmp_path, "influxdb", V1))

@@ -6,14 +6,12 @@
 
 from __future__ import annotations
 
-import json
-from collections.abc import Callable
 from typing import Any
 
+import influxdb_enterprise_fleet as enterprise
 import pytest
-import test_cloudant_db as couchdb
-import test_influxdb_enterprise as enterprise
 import yaml
+from backups import ACCEPTED, DIRECTORY, INCOMPLETE, RESTORE, Start, back_up, causes, column, start_couchdb
 from conftest import Fleet, packages
 from runs import Json, Run, phrase
 from triggers import after, kill_at, step, wait_for
@@ -21,48 +19,7 @@ from triggers import after, kill_at, step, wait_for
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.shell import wait_until
 
-DIRECTORY = "/var/backups"
-RESTORE: dict[str, Any] = {"playbook": "restore", "fleet_hosts": "all"}
-ACCEPTED: dict[str, Any] = {**RESTORE, "fleet_accept": "restore-replaces"}
-INCOMPLETE = "cluster-incomplete"
 AWAIT_INFLUXDB = "curl -sf --retry 30 --retry-delay 1 --retry-connrefused localhost:8086/ping"
-Start = Callable[..., Any]
-
-
-def accepting(*ids: str) -> dict[str, Any]:
-    """Return the variables of a restore with further decisions."""
-    return {**RESTORE, "fleet_accept": ",".join(["restore-replaces", *ids])}
-
-
-def result(run: Run, name: str = "restore") -> Json:
-    return json.loads((run.reports / f"{name}.json").read_text(encoding="utf-8"))
-
-
-def column(run: Run, key: str) -> list[Any]:
-    return [node[key] for node in result(run)["nodes"]]
-
-
-def causes(run: Run) -> list[str]:
-    assert run.code != 0, run.text
-    return column(run, "cause")
-
-
-def back_up(one: Fleet) -> str:
-    run = one.run(playbook="backup")
-    assert run.code == 0, run.text
-    return result(run, "backup")["run"]
-
-
-def start_couchdb(fleet: Start, *options: str) -> couchdb.Cluster:
-    variables = {"fleet_rollback_package": couchdb.package(couchdb.OLD), "fleet_backup_dir": DIRECTORY}
-    return fleet("--product", "couchdb", "--nodes", "3", *options, kind=couchdb.Cluster, **variables)
-
-
-def restore_again(one: Fleet, **variables: Any) -> Run:
-    """Restore a stopped server whose last restore has finished, with the decision that the refusal offers."""
-    refused = one.run(**ACCEPTED, **variables)
-    assert set(causes(refused)) == {"restore-repeated"}
-    return one.run(**RESTORE, **variables, fleet_accept=refused.offered("fleet_accept"))
 
 
 def run_with_host(one: Fleet, name: str, variables: Json) -> Run:

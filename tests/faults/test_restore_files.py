@@ -14,12 +14,12 @@ import shlex
 from dataclasses import dataclass
 
 import pytest
+from backups import ACCEPTED, accepting, column, restore_again
+from couchdb_fleet import Cluster
 from influxdb2_fleet import needs_real_servers
+from manual import BACKUP, recipe
 from runs import phrase
-from test_cloudant_db import Cluster
-from test_couchdb_lockout import needs
-from test_manual_rollbacks import blocks
-from test_restore import ACCEPTED, accepting, column, restore_again
+from vendor_versions import needs
 
 from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.datasets.influxdb2_fixture import ORG, TOKEN
@@ -44,7 +44,6 @@ SITE = "mkdir /srv/site; cp {live}/cert.pem /srv/site/ca.pem; install -d -o {use
 STRAYS = "cd /mnt/backups/*/[0-9]*; for d in .. $(find . -type d); do touch $d/.DS_Store; mkdir $d/@eaDir; done"
 AS_A_SHARE = "find /mnt/backups -type l -delete; chmod -R 700 /mnt/backups; chown -R nobody:nogroup /mnt/backups"
 """Leaves of modes, owners and links what SMB and root_squash do."""
-BACKUP = "/mnt/backups/*/[0-9]*"
 
 
 @dataclass
@@ -145,13 +144,6 @@ PRODUCTS = [
     pytest.param(V2, marks=needs_real_servers, id="influxdb2"),
     pytest.param(COUCHDB, marks=needs("3.5.2"), id="couchdb"),
 ]
-
-
-def recipe(product):
-    """Return the manual's commands for the product of a heading."""
-    headings = ("1. Check the backup", product, "3. Put the files in place", "4. Start the server")
-    commands = "".join(block for heading in headings for block in blocks("restore_by_hand.md", heading))
-    return commands.replace("/mnt/backups/HOST/NAME", BACKUP)
 
 
 class Site:

@@ -9,20 +9,15 @@ from __future__ import annotations
 import json
 
 import pytest
+from archive_installs import TO_ARCHIVE
+from backups import ACCEPTED, column
 from conftest import PODMAN, succeed
-from test_cloudant_db import Cluster
-from test_restore import ACCEPTED, column
+from couchdb_fleet import Cluster
+from host_changes import give_disk
+from influxdb_fleet import NODE, WRITE, points
 
 from dbfleet_lab.containers.node import container_name
 
-NODE = "influx1"
-COUNT = "curl -sG localhost:8086/query?db=d --data-urlencode 'q=SELECT count(v) FROM m'"
-WRITE = "curl -sf localhost:8086/write?db=d -d 'm v=1'"
-TO_ARCHIVE = (
-    "set -e; systemctl stop influxdb; mkdir /opt/db; cp /usr/bin/influxd /usr/bin/influx_inspect /opt/db;"
-    " sed s,/usr/bin/,/opt/db/, /lib/systemd/system/influxdb.service > /etc/systemd/system/influxdb.service;"
-    " dpkg -r influxdb; systemctl daemon-reload; systemctl start influxdb"
-)
 LEFTOVERS = "find /etc /opt /var/lib -name '*dbfleet-restore*' -o -name 'influxdb*.dpkg-*' -o -name '*.rpmnew'"
 
 
@@ -45,10 +40,6 @@ def restore(one, state="started", code=0):
     run = one.run(playbook=str(playbook))
     assert run.code == code, run.text
     return run
-
-
-def points(one):
-    return json.loads(one.sh(NODE, COUNT))["results"][0]["series"][0]["values"][0][1]
 
 
 @pytest.mark.parametrize(
@@ -98,12 +89,6 @@ def test_an_archive_whose_binary_is_gone(fleet):
     one.sh(NODE, "systemctl stop influxdb; rm -r /opt/db /etc/systemd/system/influxdb.service /var/lib/influxdb")
     restore(one)
     assert points(one) == 1
-
-
-def give_disk(one, node, path, size):
-    """Move a directory to a file system of its own. The node's root may not mount one."""
-    script = f"mv {path} /old && mkdir {path} && mount -t tmpfs -o size={size} disk {path} && cp -aT /old {path} && rm -r /old"
-    succeed(PODMAN.argv("exec", "--privileged", container_name(one.name, node), "sh", "-c", script))
 
 
 def test_influxdb_on_several_disks_and_a_backup_disk_that_is_too_small(fleet):

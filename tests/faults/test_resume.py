@@ -8,6 +8,7 @@ from collections.abc import Callable
 
 import pytest
 from conftest import Fleet
+from host_changes import beside_configuration, with_much_to_copy
 from runs import Run
 from swaps import SwapStep, kill_run_and_swap, kill_swap, swap
 from triggers import SWAP, Moment, kill_at, step
@@ -19,25 +20,6 @@ OTHER_PHASES = [
     step("fleet.report_results"),
 ]
 """A task of each other phase after the plan. Before the plan, a run changes nothing."""
-
-
-def with_much_to_copy(one: Fleet) -> list[str]:
-    """Edit the configuration, so that dpkg saves the packaged one next to it, and return the directory's contents.
-
-    Large files make the copy steps slow enough to catch.
-    """
-    one.sh(
-        "influx1",
-        "echo '# ours' >> /etc/influxdb/influxdb.conf;"
-        " head -c 50M /dev/zero | tee /etc/influxdb/influxdb.conf.dpkg-old > /var/lib/influxdb/meta/large;"
-        " chown influxdb: /var/lib/influxdb/meta/large; systemctl restart influxdb;"
-        " until curl -sf -o /dev/null http://127.0.0.1:8086/ping; do sleep 0.2; done",
-    )
-    return beside_configuration(one)
-
-
-def beside_configuration(one: Fleet) -> list[str]:
-    return one.sh("influx1", "cd /etc/influxdb && ls && sha256sum *.dpkg-*").splitlines()
 
 
 def done_and_whole(one: Fleet, run: Run, swaps: int) -> None:

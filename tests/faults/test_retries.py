@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The retry of a canceled job continues its rollout: it soaks the canary, watches it, and can be undone."""
 
+import couchdb_fleet as couchdb
 import pytest
-import test_cloudant_db as couchdb
 from conftest import packages
 from swaps import kill_run_in_swap
 from triggers import SOAK, kill_at, step

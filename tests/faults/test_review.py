@@ -3,7 +3,7 @@
 """Saved plans, fleet_accept and architectures under real Ansible, on simulated nodes."""
 
 import pytest
-from test_engine import Simulation, statuses
+from simulated_fleet import Simulation, statuses
 from triggers import has_reached, module, step
 
 HOST = {

@@ -7,9 +7,9 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from conftest import Fleet
-from test_acknowledged_writes import flood, survived
-from test_restore_hosts import give_disk
+from host_changes import give_disk
 from triggers import SWAP, step
+from write_flood import flood, survived
 
 BACKUPS = "/var/lib/dbfleet/backup"
 DROP_INS = "/etc/systemd/system/influxdb.service.d"

@@ -10,7 +10,7 @@ import re
 import pytest
 import simulated
 from runs import FindingId, phrase
-from test_engine import A, B, Simulation, statuses
+from simulated_fleet import A, B, Simulation, statuses
 
 BROKEN = {"afterwards": "false"}
 UNSTAGEABLE = {"staging": "false"}

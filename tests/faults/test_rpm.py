@@ -6,16 +6,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import influxdb_legacy_fleet as legacy
+import metastore_fleet as metastore
 import pytest
-import test_influxdb_legacy as legacy
-import test_metastore as metastore
 from conftest import Fleet, lab, packages
+from package_sources import BOTH, FRESH, REPOSITORIES, TOOLS
 from swaps import SwapStep, kill_swap
-
-BOTH = {
-    "deb": {"file": str(packages() / "influxdb_1.4.3_amd64.deb")},
-    "rpm": {"file": str(packages() / "influxdb-1.4.3.x86_64.rpm")},
-}
 
 
 @pytest.mark.sample
@@ -61,19 +57,6 @@ def test_a_package_that_needs_the_old_version_is_named_before_any_change(fleet: 
     assert "dashboards-1-1.noarch" in message and "influxdb = 1.3.9" in message
     assert one.version("influx1") == "1.3.9"
     assert one.sh("influx1", "rpm -q influxdb; ls /var/lib/dbfleet 2>/dev/null || true") == "influxdb-1.3.9-1.x86_64"
-
-
-LAB = "[lab]\\nname=lab\\nbaseurl=file:///srv/lab\\ngpgcheck=0\\n"
-REPOSITORIES = {
-    "dnf": f"""
-        printf '{LAB}' > /etc/yum.repos.d/lab.repo
-        printf '[main]\\nenabled = 0\\n' > /etc/dnf/plugins/local.conf""",
-    "zypper": f"""
-        printf '{LAB}' > /etc/zypp/repos.d/lab.repo""",
-}
-"""Commands that configure a repository. Debian's dnf enables a local one that does not work."""
-TOOLS = {"dnf": "dnf,dnf-plugins-core,createrepo-c", "zypper": "zypper,createrepo-c"}
-FRESH = {"dnf": "dnf -q makecache", "zypper": "zypper -q -n refresh"}
 
 
 SUSE = """set -e

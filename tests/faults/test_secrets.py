@@ -8,72 +8,36 @@ Each test plants marked secrets wherever its product can hold one, and searches 
 from __future__ import annotations
 
 import base64
-import re
 
-import pytest
-import test_cloudant_lb
-from conftest import CORE, installation, packages
+import cloudant_local_fleet
+import couchdb_fleet
+import haproxy_fleet
+import influxdb_to_enterprise_fleet
+import new_cluster_fleet
+import planted_secrets
+from conftest import packages
 from influxdb2_fleet import NODE, V1, start
-from test_cloudant_db import cluster  # noqa: F401  # pylint: disable=unused-import
-from test_cloudant_local import local  # noqa: F401  # pylint: disable=unused-import
-from test_influxdb_enterprise import DATA, METAS, OPTIONS, ROLLBACK, Cluster
-from test_influxdb_legacy import Legacy, fill
-from test_influxdb_to_enterprise import ADMIN, server  # noqa: F401  # pylint: disable=unused-import
-from test_new_cluster import FINISH, OFF, move  # noqa: F401  # pylint: disable=unused-import
+from influxdb_enterprise_fleet import DATA, METAS, OPTIONS, ROLLBACK, Cluster
+from influxdb_legacy_fleet import Legacy, fill
+from influxdb_to_enterprise_fleet import ADMIN
+from new_cluster_fleet import FINISH, OFF
+from planted_secrets import DESTINATIONS, VERBOSE, plant_in_couchdb, require_no_secrets, secrets_in
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.packaging.influxdb2_packages import OLD as OLD_2
 
-SECRET = re.compile(r"planted-[a-z-]+|lab-[a-z]+-(?:pw|token)")
-"""Matches the planted secrets, and the lab's own."""
-BASE64 = re.compile(r"[A-Za-z0-9+/]{16,}={0,2}")
-VERBOSE = ("-vvv", "--diff")
-LOGS = (
-    "journalctl -o cat | grep -a 'Invoked with'; find /var/lib/dbfleet -name '*.log' -o -name journal.jsonl | xargs cat"
-)
-DESTINATIONS = "'http://kapacitor:planted-destination@127.0.0.1:1', 'http://127.0.0.1:2/?p=planted-query'"
+local = cloudant_local_fleet.local
+cluster = couchdb_fleet.cluster
+server = influxdb_to_enterprise_fleet.server
+move = new_cluster_fleet.move
+
+recorded_events = planted_secrets.recorded_events
+
 INFLUXDB_FILES = r"""
 printf '# password = "planted-comment"\n' >> /etc/influxdb/influxdb.conf
 printf 'INFLUXDB_HTTP_SHARED_SECRET=planted-variable\nRELAY=http://relay:planted-url@127.0.0.1:1\n' >> /etc/default/influxdb
 sed -i '/^\[http\]/a\  shared-secret = "planted-setting"' /etc/influxdb/influxdb.conf
 """
-
-
-@pytest.fixture(autouse=True)
-def recorded_events(monkeypatch, tmp_path):
-    monkeypatch.setitem(installation(CORE).settings, "ANSIBLE_CALLBACKS_ENABLED", "packed_once,recorded_events")
-    monkeypatch.setenv("ANSIBLE_DISPLAY_ARGS_TO_STDOUT", "true")
-    monkeypatch.setenv("RECORDED_EVENTS", str(tmp_path / "events.txt"))
-
-
-def secrets_in(line):
-    """Return the secrets in a line, also those in base64, as in a file's content or a header."""
-    secrets = set(SECRET.findall(line))
-    for encoded in BASE64.findall(line):
-        # The run may begin inside a group of four characters, and may be cut off.
-        for offset in range(4):
-            digits = encoded[offset:].rstrip("=")
-            padded = digits + "A" * (-len(digits) % 4)
-            secrets.update(SECRET.findall(base64.b64decode(padded).decode("latin-1")))
-    return secrets
-
-
-def require_no_secrets(nodes, names, *runs):
-    """Require that the runs succeeded, and that nothing which they left has a secret."""
-    for run in runs:
-        assert run.code == 0, run.report["verdict"]
-    files = [nodes.folder / "events.txt", *nodes.folder.glob("output-*"), *nodes.folder.glob("reports-*/*")]
-    texts = {str(path.relative_to(nodes.folder)): path.read_text("utf-8", "replace") for path in files}
-    logs = {f"the logs of {name}": nodes.sh(name, LOGS) for name in names}
-    assert all("Invoked with" in text for text in logs.values()), "a node has logged no module call"
-    texts |= logs
-    assert "fleet_run" in texts["events.txt"] and "reports-1/report.json" in texts
-    exposed = []
-    for source, text in texts.items():
-        for line in text.splitlines():
-            if secrets := secrets_in(line):
-                exposed.append(f"{source}: {sorted(secrets)} in {line[:150]}")
-    assert not exposed, "\n".join(exposed[:40])
 
 
 def plant_in_influxdb(nodes, name, client, destinations=DESTINATIONS, policy="autogen"):
@@ -146,7 +110,7 @@ def test_an_influxdb_cluster(fleet):
     require_no_secrets(nodes, [*METAS, *DATA], nodes.run(*VERBOSE, fleet_accept=["restart-differs"]))
 
 
-def test_a_migration_into_an_influxdb_cluster(server):  # noqa: F811 (the fixture)
+def test_a_migration_into_an_influxdb_cluster(server):
     plant_in_influxdb(server, "old1", Influx(server.address("old1"), ADMIN))
     run = server.move(
         *VERBOSE,
@@ -158,25 +122,14 @@ def test_a_migration_into_an_influxdb_cluster(server):  # noqa: F811 (the fixtur
     require_no_secrets(server, ["old1"], run.wait())
 
 
-def plant_in_couchdb(couch):
-    for section, key in (("chttpd_auth", "secret"), ("jwt_keys", "hmac:_default"), ("replicator", "password")):
-        couch.put("_node", "_local", "_config", section, key, body=f"planted-{section.replace('_', '-')}")
-    couch.put(
-        "_users", "org.couchdb.user:ann", body={"name": "ann", "type": "user", "roles": [], "password": "planted-user"}
-    )
-    header = "Basic " + base64.b64encode(b"ann:planted-header").decode()
-    target = {"url": "http://127.0.0.1:1/b", "headers": {"Authorization": header}}
-    couch.put("_replicator", "relay", body={"source": "http://ann:planted-url@127.0.0.1:1/a", "target": target})
-
-
-def test_couchdb(cluster):  # noqa: F811 (the fixture)
+def test_couchdb(cluster):
     nodes = cluster("--nodes", "2", "--balancers", "1")
     plant_in_couchdb(nodes.couch("db1"))
     nodes.set("db2", "chttpd_auth", "secret", "planted-chttpd-auth")
     require_no_secrets(nodes, ["db1", "db2"], nodes.run(*VERBOSE))
 
 
-def test_cloudant_local(local):  # noqa: F811 (the fixture)
+def test_cloudant_local(local):
     nodes = local("--nodes", "2", "--balancers", "2")
     planted = r"\n; password = planted-comment\n[replicator]\npassword = planted-setting\n"
     for name in ("db1", "db2"):
@@ -185,13 +138,13 @@ def test_cloudant_local(local):  # noqa: F811 (the fixture)
     require_no_secrets(nodes, ["db1", "db2", "lb1", "lb2"], *upgrades)
 
 
-def test_a_migration_into_a_couchdb_cluster(move):  # noqa: F811 (the fixture)
+def test_a_migration_into_a_couchdb_cluster(move):
     plant_in_couchdb(move.old)
     require_no_secrets(move, ["db1"], move.run(*VERBOSE, **OFF, **FINISH))
 
 
 def test_haproxy(fleet):
-    pair = test_cloudant_lb.start(fleet)
+    pair = haproxy_fleet.start(fleet)
     for name in ("lb1", "lb2"):
         pair.sh(
             name,

@@ -14,11 +14,12 @@ from pathlib import Path
 from typing import Any
 
 from conftest import TESTS, Fleet
+from influxdb_enterprise_fleet import DATA, METAS, NEW, OLD, Cluster
+from influxdb_join_fleet import add_names, verified
+from influxdb_to_enterprise_fleet import ADMIN, Server
 from runs import Run
-from test_influxdb_enterprise import DATA, METAS, NEW, OLD, Cluster
-from test_influxdb_join import add_names, verified
-from test_influxdb_to_enterprise import ADMIN, Server, needs_real_cluster
 from triggers import is_in, step
+from vendor_versions import needs_real_cluster
 
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.clients.influxdb_api import Influx

@@ -11,10 +11,10 @@ from functools import partial
 
 import pytest
 from conftest import Fleet, refused
+from couchdb_fleet import NEW, OK, OLD, Cluster
+from host_changes import with_much_to_copy
 from runs import phrase
 from swaps import Freeze, SwapStep
-from test_cloudant_db import NEW, OK, OLD, Cluster
-from test_resume import with_much_to_copy
 
 from dbfleet_lab.shell import wait_until
 

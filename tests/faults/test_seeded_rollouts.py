@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 from conftest import wait_for_workers
-from test_engine import Simulation
+from simulated_fleet import Simulation
 
 SEEDS = os.environ.get("DBFLEET_SEEDS", "0 1 2 3 4 5").split()
 HOSTS = ("a1", "a2", "b1", "c1")

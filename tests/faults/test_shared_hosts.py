@@ -6,25 +6,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import contextmanager
-from dataclasses import dataclass
-from typing import Any
-
 import pytest
 import yaml
-from conftest import Fleet, packages
+from backups import DIRECTORY, result
+from conftest import Fleet
+from couchdb_fleet import Cluster
+from outcomes import succeeded
 from runs import Json, Run
+from shared_host_fleet import GROUPS, NODE, PRODUCTS, Host, backed_up
 from swaps import SwapStep, kill_run_and_swap
-from test_cloudant_db import Cluster
-from test_restore import DIRECTORY, result
 
-from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.packaging import vendor_packages
 
-NODE = "db1"
-PRODUCTS = ("influxdb", "couchdb", "haproxy")
-GROUPS = {"influxdb": "influxdb", "couchdb": "cloudant_db"}
 LAB_VERSIONS = {"influxdb": ("1.4.3", "1.8.10"), "couchdb": ("3.2.2", "3.3.1")}
 REAL_VERSIONS = {"influxdb": ("1.8.10", "1.12.4"), "couchdb": ("3.3.1", "3.5.2")}
 
@@ -34,74 +27,11 @@ needs_real_versions = pytest.mark.skipif(
 )
 
 
-@dataclass
-class Host:
-    """The node, as its clients and systemd see it."""
-
-    couch: Cluster
-    influx: Fleet
-    versions: dict[str, tuple[str, str]]
-
-    def start_upgrade(self, product: str, **extra: Any) -> Run:
-        old, new = (str(min(packages().glob(f"{product}_{version}*.deb"))) for version in self.versions[product])
-        settings = {"fleet_package": new, "fleet_target_version": self.versions[product][1]}
-        one = self.influx if product == "influxdb" else self.couch
-        return one.start(**settings, fleet_rollback_package=old, **extra)
-
-    def upgrade(self, product: str) -> Run:
-        with self.changing_only(product):
-            run = succeeded(self.start_upgrade(product).wait())
-        assert self.version(product) == self.versions[product][1]
-        return run
-
-    def run(self, playbook: str, limit: str, **extra: Any) -> Run:
-        return self.couch.run("--limit", limit, playbook=playbook, **extra)
-
-    def version(self, product: str) -> str:
-        one = self.influx if product == "influxdb" else self.couch
-        return one.version(NODE)
-
-    def pids(self) -> dict[str, str]:
-        return {name: self.couch.sh(NODE, f"systemctl show {name} -P MainPID") for name in PRODUCTS}
-
-    @contextmanager
-    def changing_only(self, product: str = "") -> Iterator[None]:
-        """Require that the other servers keep their processes."""
-        before = self.pids()
-        yield
-        after = self.pids()
-        assert "0" not in before.values()
-        assert [name for name in PRODUCTS if name != product and after[name] != before[name]] == []
-
-    def rollbacks(self) -> dict[str, str]:
-        """Return what status offers for each server, all of which must be healthy."""
-        run = succeeded(self.run("status", NODE, fleet_status_strict=True))
-        return {node["product"]: node["rollback_to"] for node in run.status_nodes}
-
-    def add_database(self, name: str) -> None:
-        Influx(self.couch.address(NODE)).query(f"CREATE DATABASE {name}")
-        self.couch.couch(NODE).put(name)
-
-    def products_with(self, database: str) -> list[str]:
-        [series] = Influx(self.couch.address(NODE)).query("SHOW DATABASES")
-        names = {"influxdb": [row[0] for row in series["values"]], "couchdb": self.couch.couch(NODE).get("_all_dbs")}
-        return [product for product, databases in names.items() if database in databases]
-
-
 def start_host(fleet, versions) -> Host:
     beside = f"influxdb={versions['influxdb'][0]},haproxy"
     options = ("--product", "couchdb", "--version", versions["couchdb"][0], "--beside", beside)
     couch = fleet(*options, "--untidy", "warnings,logins", kind=Cluster)
     return Host(couch, couch.as_kind(Fleet), versions)
-
-
-def succeeded(run: Run) -> Run:
-    assert run.code == 0, run.text
-    return run
-
-
-def backed_up(run: Run) -> list[str]:
-    return [node["product"] for node in result(succeeded(run), "backup")["nodes"]]
 
 
 def restored(run: Run) -> Json:

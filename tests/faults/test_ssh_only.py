@@ -8,13 +8,13 @@ import json
 import socket
 from contextlib import contextmanager
 
+import couchdb_fleet as couchdb
 import defaults
+import haproxy_fleet as haproxy
+import influxdb_enterprise_fleet as enterprise
+import influxdb_legacy_fleet as legacy
+import new_cluster_fleet as new_cluster
 import pytest
-import test_cloudant_db as couchdb
-import test_cloudant_lb as haproxy
-import test_influxdb_enterprise as enterprise
-import test_influxdb_legacy as legacy
-import test_new_cluster as new_cluster
 import yaml
 from conftest import installation, own_hosts
 from runs import phrase

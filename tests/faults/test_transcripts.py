@@ -12,22 +12,26 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
+import cloudant_local_fleet
+import couchdb_fleet as couchdb
+import haproxy_fleet as balancers
 import influxdb2_fleet
+import influxdb_enterprise_fleet as enterprise
+import influxdb_join_fleet as join
+import influxdb_legacy_fleet as legacy
+import influxdb_to_enterprise_fleet
+import new_cluster_fleet as new_cluster
 import pytest
-import test_cloudant_db as couchdb
-import test_cloudant_lb as balancers
-import test_influxdb_enterprise as enterprise
-import test_influxdb_join as join
-import test_influxdb_legacy as legacy
-import test_new_cluster as new_cluster
 import transcript
 from conftest import BAD, packages
-from test_cloudant_local import local  # noqa: F401  # pylint: disable=unused-import
-from test_influxdb_to_enterprise import ADMIN, server  # noqa: F401  # pylint: disable=unused-import
-from test_metastore import RECORDED, settle
-from test_new_cluster import move  # noqa: F401  # pylint: disable=unused-import
+from influxdb_to_enterprise_fleet import ADMIN
+from metastore_fleet import RECORDED, settle
 
 from dbfleet_lab.clients.influxdb_api import Influx
+
+local = cloudant_local_fleet.local
+server = influxdb_to_enterprise_fleet.server
+move = new_cluster.move
 
 pytestmark = pytest.mark.skipif("DBFLEET_LAB_PACKAGES" in os.environ, reason="recorded with the lab's own packages")
 

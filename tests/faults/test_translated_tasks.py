@@ -13,10 +13,11 @@ from pathlib import Path
 from typing import Any
 
 from conftest import succeed
-from influxdb2_fleet import NODE, SETUP, V1, Fleet2, needs_real_servers, verified
+from influxdb2_fleet import NODE, V1, Fleet2, needs_real_servers, verified
 from runs import Run
-from test_influxdb_twins import package_of
+from task_translation import ID, OTHER_BLOCKERS, start, without_own_queries
 from triggers import is_in, step
+from vendor_versions import package_of
 
 from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.datasets import downsampling
@@ -26,21 +27,7 @@ from dbfleet_lab.shell import wait_until
 
 pytestmark = needs_real_servers
 
-ID = "continuous-queries"
-OTHER_BLOCKERS = ["passwords-short", "clients-unchecked", "subscriptions"]
 PLAIN_NAMES = sorted(name for _database, name in PLAIN)
-
-
-def start(fleet: Callable[..., Any]) -> Fleet2:
-    return fleet(
-        "--version", V1, "--auth", kind=Fleet2, fleet_accept=OTHER_BLOCKERS, influxdb_catch_up_delay=5, **SETUP
-    )
-
-
-def without_own_queries(one: Fleet2) -> None:
-    for series in one.client().query("SHOW CONTINUOUS QUERIES"):
-        for name, _text in series.get("values", ()):
-            one.client().query(f'DROP CONTINUOUS QUERY "{name}" ON "{series["name"]}"')
 
 
 def task_names(one: Fleet2) -> list[str]:

@@ -13,34 +13,22 @@ from pathlib import Path
 
 from conftest import BAD
 from influxdb2_fleet import SETUP, Fleet2
+from influxdb_fleet import NODE, ROLLBACK
 from runs import phrase
-from test_indexes import DATA, NODE, RESTART, package, post, query, write
-from test_rehearse import leftovers
+from series_indexes import DATA, RESTART, post, query, write
+from trials import leftovers, node, staging
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.clients.production_clients import Clients
 from dbfleet_lab.datasets import production
 from dbfleet_lab.datasets.production_model import Model
 
-ROLLBACK = {"playbook": "rollback", "fleet_hosts": "influxdb"}
 FLUSH = "influxd backup -portable $(mktemp -d) > /dev/null"
 TSI1 = r"""sed -i '/^ *index-version/d; s/^\[data\]/&\nindex-version = "tsi1"/' /etc/influxdb/influxdb.conf"""
 
 
-def node(fleet, directory, *options):
-    target = {"fleet_target_version": "1.12.4", "fleet_package": {"file": str(package("1.12.4", directory))}}
-    return fleet("--version", "1.8.10", "--nodes", "1", *options, **target)
-
-
 def total(one):
     return query(one, "SELECT count(v) FROM cpu")["series"][0]["values"][0][1]
-
-
-def staging(run):
-    """Return the detail of the phase stage, which says what the trial has shown."""
-    [detail] = [phase["detail"] for phase in run.nodes[NODE]["timeline"] if phase["phase"] == "stage"]
-    print(detail)
-    return detail
 
 
 def test_a_healthy_node_under_load_passes_in_both_directions(fleet, tmp_path):

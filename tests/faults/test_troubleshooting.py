@@ -7,13 +7,13 @@ from __future__ import annotations
 import pytest
 from conftest import TESTS
 from influxdb2_fleet import target
-from test_manual_rollbacks import blocks
-from test_verification import RESTART, ROLLBACK, query
+from influxdb_fleet import NODE, RESTART, ROLLBACK, measurements, query, write
+from manual import blocks
+from vendor_versions import NEW, OLD
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.packaging import vendor_packages
 
-NODE, OLD, NEW = "influx1", "1.8.10", "1.12.4"
 BACKUP = f"/var/lib/dbfleet/backup/influxdb-{OLD}-{NEW}"
 
 pytestmark = [
@@ -23,15 +23,6 @@ pytestmark = [
         reason=f"needs the real packages of {OLD} and {NEW} in DBFLEET_LAB_PACKAGES",
     ),
 ]
-
-
-def write(one, measurement):
-    one.sh(NODE, f"curl -sf 'http://127.0.0.1:8086/write?db=db' -d '{measurement} v=1 1'")
-
-
-def measurements(one):
-    """Return those of the test's measurements that have their point."""
-    return [name for name in ("before", "after") if query(one, f"SELECT v FROM {name}")]
 
 
 @pytest.fixture

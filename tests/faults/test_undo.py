@@ -7,21 +7,24 @@
 from __future__ import annotations
 
 import shlex
-from contextlib import closing
 
 import pytest
+from archive_installs import TO_ARCHIVE
+from backups import ACCEPTED, INCOMPLETE, RESTORE, back_up, causes, column, result
+from couchdb_fleet import Cluster, package
+from host_changes import give_disk
 from influxdb2_fleet import NODE, V1, needs_real_servers, start, target, verified
+from influxdb_fleet import WRITE, points
+from outcomes import succeed
+from reader import DIRECTORY
+from restore_undo import UNDO, back_up_and_upgrade, restore_and_write, write_newer_data
 from runs import phrase
-from test_backup_twins import DIRECTORY, configuration, influx_metadata
-from test_cloudant_db import Cluster, package
-from test_couchdb_lockout import needs
-from test_restore import ACCEPTED, INCOMPLETE, RESTORE, back_up, causes, column, result
-from test_restore_hosts import TO_ARCHIVE, WRITE, give_disk, points
+from server_state import configuration, influx_metadata
+from vendor_versions import needs
 
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
 from dbfleet_lab.shell import wait_until
 
-UNDO = {**ACCEPTED, "fleet_backup_name": "undo", "fleet_backup_dir": ""}
 LATEST_V1 = "1.12.4"
 SERVICE_FILES = "/etc/influxdb /etc/default /etc/systemd/system /lib/systemd/system/influxdb.service"
 STEPS = "prepared begun stopped saved set_aside cleared filled installed replaced starting started".split()
@@ -38,35 +41,6 @@ def rename(source, target, rename=os.rename):
 os.rename = rename
 """
 """Kills the undo's process once after each step that it records."""
-
-
-def succeed(one, *options, **variables):
-    run = one.run(*options, **variables)
-    assert run.code == 0, run.text
-    return run
-
-
-def back_up_and_upgrade(one, **variables):
-    for node in one.hosts:
-        one.sh(node, f"mkdir -p {DIRECTORY}")
-    one.variables["fleet_backup_dir"] = DIRECTORY
-    verified(one.run(**variables))
-
-
-def write_newer_data(one):
-    with one.load():
-        one.sh(NODE, "sleep 2")
-
-
-def restore_and_write(one, version):
-    """Restore the backup, remove it, and give the restored server a database that only it has."""
-    run = succeed(one, **ACCEPTED)
-    one.sh(NODE, f"rm -r {DIRECTORY}")
-    with closing(one.client()) as client:
-        assert client.wait(5).lstrip("v") == version
-        if version == V1:
-            client.query("CREATE DATABASE since_the_restore")
-    return run
 
 
 @needs_real_servers

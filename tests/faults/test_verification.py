@@ -10,18 +10,9 @@ import re
 import shlex
 
 import pytest
+from influxdb_fleet import FLUSH, RESTART, ROLLBACK, query
 from runs import phrase
 from triggers import SWAP, after, kill_at
-
-ROLLBACK = {"playbook": "rollback", "fleet_hosts": "influxdb"}
-FLUSH = "influxd backup -database db -since 2200-01-01T00:00:00Z $(mktemp -d) > /dev/null"
-RESTART = (
-    "systemctl restart influxdb; curl -s --retry 60 --retry-delay 1 --retry-connrefused http://127.0.0.1:8086/ping"
-)
-
-
-def query(fleet, text):
-    return fleet.sh("influx1", f"influx -database db -format csv -execute {shlex.quote(text)} | tail -1")
 
 
 def total(fleet):

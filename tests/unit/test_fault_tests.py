@@ -23,7 +23,7 @@ FAULTS = ROOT / "tests" / "faults"
 
 CONSOLE_IS_THE_SUBJECT = {
     "test_new_machine.py::test_influxdb_moves_to_an_empty_debian_13",
-    "test_restored_peers.py::Sites",
+    "replication_peers.py::Sites",
     "test_interruptions.py::require_headline",
     "runs.py",
     "test_canceled_cluster.py::test_the_printed_command_returns_the_member_from_a_new_container",

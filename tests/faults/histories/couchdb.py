@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping
 from functools import cached_property
 from typing import Any, ClassVar
 
-from test_cloudant_db import Cluster
+from couchdb_fleet import Cluster
 
 from dbfleet_lab.clients.couchdb_api import PORT, Couch
 from dbfleet_lab.shell import LabError, wait_until
