@@ -21,6 +21,8 @@ import yaml
 
 TESTS = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS / "tools"), str(TESTS / "lab")]
+# By default, pytest shows the values of a failed assertion only in test files.
+pytest.register_assert_rewrite(*{file.stem for file in Path(__file__).parent.glob("*.py")} - sys.modules.keys())
 
 import common  # noqa: E402  (the path above is needed first)
 import defaults  # noqa: E402
