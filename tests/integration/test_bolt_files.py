@@ -11,7 +11,7 @@ import random
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import bolt
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.v2.test_downgrade import Server
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.v2.upgraded_server import Server
 from dbfleet_lab.loopback import bbolt
 
 

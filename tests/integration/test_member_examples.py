@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 from printed_examples import PrintedExamples
 
-from ansible_collections.dbfleet.upgrade.tests.unit.lab.influxdb_enterprise import test_recorded_answers as enterprise
+from ansible_collections.dbfleet.upgrade.tests.unit.lab.influxdb_enterprise import meta_nodes as enterprise
 from dbfleet_lab.loopback import processes
 from dbfleet_lab.loopback.influxdb_cluster import VARIABLE, LoopbackCluster, address
 

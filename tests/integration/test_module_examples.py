@@ -10,7 +10,7 @@ import pytest
 import yaml
 from examples import EXAMPLES, run_examples, run_playbooks
 
-from ansible_collections.dbfleet.upgrade.tests.unit.lab.influxdb_enterprise import test_recorded_answers as enterprise
+from ansible_collections.dbfleet.upgrade.tests.unit.lab.influxdb_enterprise import meta_nodes as enterprise
 from ansible_collections.dbfleet.upgrade.tests.unit.lab.influxdb_legacy.conftest import Servers
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.loopback.influxd import Influxd

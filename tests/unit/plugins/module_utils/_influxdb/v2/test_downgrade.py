@@ -24,9 +24,12 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influx
     add_token,
     change,
 )
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.v2.upgraded_server import (
+    LATER,
+    Server,
+)
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.interruption import contents, each_kill
 
-LATER = "1200000000000000"
 LATER_NAME = 'Token "später" ({0})'.format(LATER)
 
 
@@ -80,36 +83,6 @@ def test_tokens_stay_hashed_for_a_version_that_reads_hashes(current, tmpdir):
     saved = stores.real(NEW, tmpdir / "saved")
     current.root[store.MIGRATIONS][b"next"] = b"{}"
     assert (downgrade.revert(current, saved, ""), current.root) == ([], saved.root)
-
-
-class Server(object):
-    """2.7.12 with a saved copy of its metadata."""
-
-    def __init__(self, root, sqlite_migrations=8):
-        self.root, self.notes = root, []
-        self.dirs = {part: str(root / "süd" / part) for part in ("bolt", "sqlite", "data")}
-        stores.real(OLD, root / "süd" / "bolt")
-        stores.write_sqlite(self.dirs["sqlite"], sqlite_migrations, [("01", u"früher")])
-        self.change = downgrade.Downgrade(self.dirs, str(root / "backup"), OPERATOR)
-        self.change.before_install()
-
-    def migrate(self):
-        """2.9.1 starts, and clients add a token and a notebook, and rename a dashboard."""
-        found = stores.real(NEW, self.root / "süd" / "bolt")
-        add_token(found, LATER, "später", hashedToken=store.hashed("t"))
-        change(found, store.DASHBOARDS, DASHBOARD, name="Renamed")
-        found.write(found.path, stores.OWNER[:2] + (0o640,))
-        stores.write_sqlite(self.dirs["sqlite"], 8, [("01", u"früher"), ("02", u"später")])
-        return self
-
-    def undo(self):
-        return self.change.undo(self.notes.append)
-
-    def store(self):
-        return store.Store(self.dirs["bolt"], whole=True)
-
-    def notebooks(self):
-        return [row["id"] for row in store.tables(self.dirs["sqlite"])["notebooks"]]
 
 
 def test_a_rollback_keeps_later_changes_names_its_losses_and_happens_once(tmpdir):
