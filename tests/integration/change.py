@@ -15,6 +15,7 @@ from functools import partial
 from unittest import mock
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import integrity
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import delete_log
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap import swap_snapshots
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job, start
@@ -122,3 +123,22 @@ class Change:
         (self.backup_dir / "proved.json").write_text(json.dumps(record or {}))
         for log in self.backup_dir.glob(f"snapshots/*/activity/{delete_log.NAME}"):
             log.unlink()  # as the backfill does, which ends the process that writes it
+
+
+class Change2(Change):
+    def __init__(self, server, backup_dir):
+        self.server, self.backup_dir, self.notes = server, backup_dir, []
+        files = {"bolt_path": server.bolt_file, "sqlite_path": server.sqlite_file}
+        self.dirs = {
+            name: str(path) for name, path in {**files, "data_dir": server.data_dir, "wal_dir": server.wal_dir}.items()
+        }
+        backup_dir.mkdir(parents=True, exist_ok=True)
+
+    def params(self, **options):
+        integrity._OPEN.clear()  # each run of a module is a process of its own
+        defaults = {name: spec.get("default") for name, spec in job.ARGUMENTS.items()}
+        own = {"url": self.server.url, "token": self.server.token, "backup_dir": str(self.backup_dir)}
+        return {**defaults, **self.dirs, **own, "interval": 0, **options}
+
+    def swap_options(self, rollback=False, restore=False):
+        return {**super().swap_options(rollback, restore), "token": self.server.token}

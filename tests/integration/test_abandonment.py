@@ -18,7 +18,7 @@ from urllib.parse import parse_qs, unquote_plus
 import pytest
 import requests
 from live_checks import LiveChecks
-from test_answers import vendor_binaries
+from real_binaries import vendor_binaries
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api import live
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import ARGUMENTS, Api

@@ -8,14 +8,13 @@ The tests of clusters and of other versions need the vendors' binaries in DBFLEE
 """
 
 import json
-import os
 import shutil
 import signal
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
-from pathlib import Path
 
 import pytest
+from real_binaries import vendor_binaries
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion.observer import Influxdb2Observer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe import cluster_observer
@@ -28,7 +27,7 @@ from dbfleet_lab.clients.production_clients import Clients
 from dbfleet_lab.datasets import influxdb2_fixture, production
 from dbfleet_lab.loopback import processes
 from dbfleet_lab.loopback.influxd import Influxd
-from dbfleet_lab.loopback.influxd2 import VARIABLE, Influxd2
+from dbfleet_lab.loopback.influxd2 import Influxd2
 from dbfleet_lab.loopback.influxdb_cluster import LoopbackCluster
 from dbfleet_lab.shell import run, wait_until
 
@@ -64,13 +63,6 @@ class Reads:
         self.result = self.call(baseline.compare, **options)
         assert "answers" in self.result["compared"]
         return {change["status"] for change in self.result["changes"] if change["kind"] == "answers"}
-
-
-def vendor_binaries(version):
-    directory = Path(os.environ.get(VARIABLE, ""), version).absolute()
-    if not os.environ.get(VARIABLE) or not directory.is_dir():
-        pytest.skip(f"needs {version} in {VARIABLE}")
-    return directory
 
 
 @pytest.fixture

@@ -11,8 +11,8 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from test_deleted_fields import BINARIES, needs
-from test_influxdb_full_backup import WEEK, Node
+from backup_node import WEEK, Node
+from real_binaries import BINARIES, needs
 from trial import until
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import damage

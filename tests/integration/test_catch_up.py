@@ -15,6 +15,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
+from catch_up_options import options
+from real_binaries import needs_flux
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import Api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.timestamps import BILLION
@@ -22,16 +24,13 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.tasks import TaskServer
 from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.datasets import influxdb2_fixture as fixture
-from dbfleet_lab.loopback.influxd2 import VARIABLE, Influxd2, binary_of
+from dbfleet_lab.loopback.influxd2 import Influxd2, binary_of
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
 from dbfleet_lab.shell import wait_until
 
 pytestmark = pytest.mark.extra
-# The simulator runs no tasks.
-needs_flux = pytest.mark.skipif(not os.environ.get(VARIABLE), reason="needs real servers in DBFLEET_BINARIES")
 
 STEP = 2
-DELAY = 5
 WEBHOOK = """import "http"
 import "array"
 option task = {{name: "webhook", {schedule}}}
@@ -72,14 +71,6 @@ def server2(tmp_path):
 
 def create(server, kind, **body):
     return api.call(server.client(), "POST", kind, {"orgID": server.org, **body})
-
-
-def options(server, tmp_path, **own):
-    defaults = {name: spec.get("default") for name, spec in catch_up.ARGUMENTS.items()}
-    if isinstance(server, Influxd2):
-        own.update(token=server.token, bolt_path=str(server.bolt_file))
-    own.update(data_dir=str(server.data_dir), wal_dir=str(server.wal_dir))
-    return {**defaults, "url": server.url, "state_dir": str(tmp_path), "delay": DELAY, **own}
 
 
 def task_health(server, started):

@@ -9,25 +9,25 @@ import json
 import os
 import re
 import socket
-import threading
 import time
-from contextlib import contextmanager, suppress
 from types import SimpleNamespace
 
+import client_usage
 import pytest
-import requests
+from client_usage import ADMIN, WRITER, call, post, repeating
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import comparison, failures, rejections
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.reader import Reader
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations.products.selection import observer_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES, check_clients
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import check_clients
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.clients import Move
 from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.datasets import influxdb2_fixture
 from dbfleet_lab.loopback import influxd2, processes
 from dbfleet_lab.shell import wait_until
 
-ADMIN, WRITER = ("admin", "hush-admin"), ("writer", "hush-writer")
+start = client_usage.start
+
 CONVERSION = Move("1.8.10", "2.9.1", "http://db:8086", "acme", {"db": "db/autogen"})
 NO_SAMPLES = b"\x00"
 """An empty remote write request, compressed with Snappy."""
@@ -35,27 +35,6 @@ NO_SAMPLES = b"\x00"
 needs_real_servers = pytest.mark.skipif(
     not os.environ.get(influxd2.VARIABLE), reason="needs real servers in DBFLEET_BINARIES"
 )
-
-
-def call(server, state, period=3600, earlier=None, backup_dir=None):
-    params = {
-        **dict.fromkeys(("certificate", "target")),
-        "state": state,
-        "product": "influxdb2" if isinstance(server, influxd2.Influxd2) else "influxdb",
-        "token": influxdb2_fixture.TOKEN if isinstance(server, influxd2.Influxd2) else None,
-        "service": "dbfleet-none",
-        "program": str(server.binary),
-        "config": str(server.config_file),
-        "url": server.url,
-        "username": ADMIN[0],
-        "password": ADMIN[1],
-        "timeout": 30,
-        "announced": [],
-        "accept": [],
-        "backup_dir": str(backup_dir or server.directory / "backup"),
-        "clients": {"period": period, "earlier": earlier},
-    }
-    return STATES[state](observer_of(params["product"]), params, False)
 
 
 def rejected(server):
@@ -75,44 +54,8 @@ def plan(server, period=3600, move=CONVERSION):
     }
 
 
-def post(server, path="/write?db=db", data="m v=1", agent="agent/1", auth=WRITER, **headers):
-    with requests.Session() as session:
-        session.trust_env = False
-        return session.post(
-            server.url + path, data, auth=auth, headers={"User-Agent": agent, **headers}, timeout=30
-        ).status_code
-
-
 def prometheus(server):
     return post(server, "/api/v1/prom/write?db=db", NO_SAMPLES, "Prometheus/2.42.0")
-
-
-@contextmanager
-def repeating(request):
-    def repeat():
-        while not done.wait(0.3):
-            with suppress(requests.RequestException):
-                request()
-
-    done, thread = threading.Event(), threading.Thread(target=repeat)
-    thread.start()
-    try:
-        yield
-    finally:
-        done.set()
-        thread.join()
-
-
-@pytest.fixture
-def start(start_server):
-    def started(http=(), **sections):
-        server = start_server({"http": {"auth-enabled": True, "log-enabled": True, **dict(http)}, **sections}, ADMIN)
-        for name, password in (ADMIN, WRITER):
-            server.query(f"CREATE USER {name} WITH PASSWORD '{password}' WITH ALL PRIVILEGES")
-        server.query("CREATE DATABASE db")
-        return server
-
-    return started
 
 
 def test_working_failing_and_own_requests_block_nothing_and_no_secret_leaves(start):

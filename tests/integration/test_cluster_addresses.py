@@ -9,18 +9,18 @@ from __future__ import annotations
 import signal
 import socket
 
+import cluster_modules
 import pytest
-import test_cluster_changes
+from cluster_modules import call, create, diverge, values, write
 from examples import run_examples
-from test_cluster_changes import call, create, diverge, values, write
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import session
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api import client
 from dbfleet_lab.loopback.influxdb_cluster import address
 from dbfleet_lab.shell import wait_until
 
-pytestmark = test_cluster_changes.pytestmark
-cluster = test_cluster_changes.cluster
+pytestmark = cluster_modules.needs_cluster
+cluster = cluster_modules.cluster
 
 
 @pytest.fixture(params=["http", "influxd-ctl"])

@@ -4,23 +4,26 @@
 
 """A data node without a request log notices a rejected writer by its counters. An OSS server stands in for it."""
 
-import test_clients
-from test_clients import call, post, repeating, start  # noqa: F401  # pylint: disable=unused-import
+import client_usage
+from client_usage import call, post, repeating
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import failures
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe.cluster_observer import DataNodeObserver
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import check_clients
 from dbfleet_lab.shell import wait_until
 
+start = client_usage.start
 
-def test_a_rejected_writer_is_told_from_one_that_stays_with_other_nodes(start, monkeypatch):  # noqa: F811 (the fixture)
+
+def test_a_rejected_writer_is_told_from_one_that_stays_with_other_nodes(start, monkeypatch):
     monkeypatch.setattr(failures, "MAX_PAUSE", 2)
-    monkeypatch.setattr(test_clients, "observer_of", lambda _product: DataNodeObserver)
+    monkeypatch.setattr(client_usage, "observer_of", lambda _product: DataNodeObserver)
     server = start({"log-enabled": False})
 
     def check():
         options = {"backup_dir": str(server.directory / "backup"), "period": 3600}
-        login = dict(zip(("username", "password"), test_clients.ADMIN, strict=True))
-        return test_clients.check_clients({**options, **login}, test_clients.observer_of)["rejected"]
+        login = dict(zip(("username", "password"), client_usage.ADMIN, strict=True))
+        return check_clients({**options, **login}, client_usage.observer_of)["rejected"]
 
     with repeating(lambda: post(server)):
         wait_until("the writer is served", lambda: post(server) == 204)

@@ -8,17 +8,17 @@ from __future__ import annotations
 
 import shutil
 
+import cluster_modules
 import pytest
-import test_cluster_changes
-from test_cluster_changes import call, create, write
+from cluster_modules import call, create, write
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer import restore_target
 from dbfleet_lab.loopback.influxdb_cluster import address
 from dbfleet_lab.shell import wait_until
 
-pytestmark = test_cluster_changes.pytestmark
-cluster = test_cluster_changes.cluster
+pytestmark = cluster_modules.needs_cluster
+cluster = cluster_modules.cluster
 
 
 @pytest.mark.parametrize("has_logins", [False, True])

@@ -10,17 +10,16 @@ The tests of 1.12.4 and 2.x need the vendor's binaries in DBFLEET_BINARIES/VERSI
 from __future__ import annotations
 
 import getpass
-import os
 import signal
 import socket
 import struct
 import threading
 from contextlib import closing
-from pathlib import Path
 
 import pytest
-from change import Change
-from test_influxdb2 import Change2
+from change import Change, Change2
+from real_binaries import BINARIES, needs
+from rewritten_fields import FIRST, SECOND, answers
 from trial import Trial
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
@@ -31,32 +30,8 @@ from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.datasets import influxdb2_fixture
 from dbfleet_lab.loopback.influxd2 import Influxd2
 
-BINARIES = Path(os.environ.get("DBFLEET_BINARIES", "/nonexistent"))
 LOG = bytes(8) + struct.pack("<Q", 12) + b"\x0a\x0a\x0a\x01m\x12\x05\x0a\x01w\x10\x01"
 """What 1.11 and later log when a client deletes some measurement, and then writes the field w of m."""
-
-FIRST = [
-    'meter,n=1 account="a",power=1 1',
-    "retyped v=1 1",
-    "gone v=1 1",
-    *(f"load,n={number} v=1 1" for number in range(400)),
-]
-SECOND = ["meter,account=a power=2 2", "retyped v=2i 2", "later v=3 3"]
-QUERIES = [
-    "SELECT power FROM meter WHERE account='a'",
-    "SELECT * FROM retyped",
-    "SELECT * FROM later",
-    "SHOW FIELD KEYS",
-]
-
-
-def needs(*versions):
-    has_all = all((BINARIES / version / "influxd").exists() for version in versions)
-    return pytest.mark.skipif(not has_all, reason=f"needs InfluxDB {' and '.join(versions)} in DBFLEET_BINARIES")
-
-
-def answers(server, database):
-    return [server.query(query, database) for query in QUERIES]
 
 
 def stop_cleanly(server):

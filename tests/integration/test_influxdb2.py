@@ -11,7 +11,7 @@ import shutil
 from contextlib import closing
 
 import pytest
-from change import Change
+from change import Change, Change2
 from live_checks import LiveChecks
 from trial import lose_wal_in_new_version
 
@@ -19,16 +19,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import read_back, snapshots
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import bolt, integrity
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import bolt
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.protobuf import encode
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control, shards_to_count
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import api2, settings, store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import (
-    deferral,
-    job,
-    sampling,
-    tag_control,
-)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import deferral, sampling, tag_control
 from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.datasets import influxdb2_fixture as fixture
@@ -37,25 +32,6 @@ from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
 from dbfleet_lab.shell import wait_until
 
 DAY = 86400 * 10**9
-
-
-class Change2(Change):
-    def __init__(self, server, backup_dir):
-        self.server, self.backup_dir, self.notes = server, backup_dir, []
-        files = {"bolt_path": server.bolt_file, "sqlite_path": server.sqlite_file}
-        self.dirs = {
-            name: str(path) for name, path in {**files, "data_dir": server.data_dir, "wal_dir": server.wal_dir}.items()
-        }
-        backup_dir.mkdir(parents=True, exist_ok=True)
-
-    def params(self, **options):
-        integrity._OPEN.clear()  # each run of a module is a process of its own
-        defaults = {name: spec.get("default") for name, spec in job.ARGUMENTS.items()}
-        own = {"url": self.server.url, "token": self.server.token, "backup_dir": str(self.backup_dir)}
-        return {**defaults, **self.dirs, **own, "interval": 0, **options}
-
-    def swap_options(self, rollback=False, restore=False):
-        return {**super().swap_options(rollback, restore), "token": self.server.token}
 
 
 @pytest.fixture(scope="module")

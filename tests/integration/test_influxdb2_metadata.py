@@ -9,7 +9,7 @@ import os
 from contextlib import closing
 
 import pytest
-from test_influxdb2 import Change2
+from change import Change2
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe

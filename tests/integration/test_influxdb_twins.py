@@ -10,9 +10,9 @@ from contextlib import ExitStack
 from random import Random
 
 import pytest
-from change import Change
-from test_catch_up import needs_flux, options
-from test_influxdb2 import Change2
+from catch_up_options import options
+from change import Change, Change2
+from real_binaries import needs_flux
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.catch_up import catch_up
 from dbfleet_lab.influx_twins.trio import RANGES, Trio, seeds

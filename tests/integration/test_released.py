@@ -14,8 +14,9 @@ from pathlib import Path
 
 import pytest
 from change import Change
-from test_service import ADMIN, InfluxdbObserver, Service, ids
+from service_states import ADMIN, Service, ids
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe.observer import InfluxdbObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import influxdb_fingerprint
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
 from dbfleet_lab.loopback.influxd import Influxd

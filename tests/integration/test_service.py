@@ -5,12 +5,12 @@
 """The service comparison on a real influxd: faults of a restart are named, and the work of operators and clients is not."""
 
 import json
-import os
 import shutil
 import socket
 import time
 
 import pytest
+from service_states import ADMIN, Service, ids
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_state, service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import Api
@@ -19,50 +19,10 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe.observer import InfluxdbObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import observer as observer_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import evidence
 from dbfleet_lab.loopback import processes
 
-ADMIN = ("admin", "admin-password")
 QUERY = 'CREATE CONTINUOUS QUERY "hourly" ON "db" BEGIN SELECT mean("v") INTO "{0}" FROM "cpu" GROUP BY time(1h) END'
-
-
-class Service:
-    """Calls node_service's states for a server."""
-
-    def __init__(self, server, directory):
-        self.server, self.directory, self.observer = server, directory, InfluxdbObserver
-
-    def call(self, state, **options):
-        params = {
-            "service": "dbfleet-none",
-            "program": str(self.server.binary),
-            "config": str(self.server.config_file),
-            "url": self.server.url,
-            "certificate": None,
-            "username": ADMIN[0],
-            "password": ADMIN[1],
-            "timeout": 30,
-            "backup_dir": str(self.directory),
-            "target": None,
-            "announced": [],
-            "accept": [],
-        }
-        return STATES[state](self.observer, {**params, **options}, False)
-
-    def predict(self, old="", new="", version="1.8.10", **options):
-        """Predict a restart with one replacement in the configuration."""
-        staged = self.directory / "staged.conf"
-        staged.write_text(self.server.config_file.read_text().replace(old, new))
-        return self.call("predicted", target={"version": version, "package": None, "config": str(staged)}, **options)
-
-    def restart(self, by_operator=False, **sections):
-        """Restart with other settings. A file that a swap restores keeps its earlier mtime."""
-        for section, values in sections.items():
-            self.server.config.setdefault(section, {}).update(values)
-        self.server.restart()
-        if not by_operator:
-            os.utime(self.server.config_file, (1, 1))
 
 
 @pytest.fixture
@@ -84,10 +44,6 @@ def service(subscriber, start_server, tmp_path, monkeypatch):
     server.restart()
     (tmp_path / "backup" / "change").mkdir(parents=True)
     return Service(server, tmp_path / "backup" / "change")
-
-
-def ids(result):
-    return [one["id"] for one in result["findings"]]
 
 
 def test_a_plain_restart_changes_nothing(service):

@@ -19,9 +19,9 @@ import socket
 import time
 from pathlib import Path
 
+import client_usage
 import pytest
 import requests
-import test_clients
 from trial import Trial, lose_wal_in_new_version
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import new_usage, new_use
@@ -489,7 +489,7 @@ def usage_after(server, queries_by_agent):
                 f"{server.url}/query", params=parameters, headers={"User-Agent": agent}, timeout=30
             )
             assert response.ok or agent == "typo/1", response.text
-    return test_clients.call(server, "surveyed")["usage"]
+    return client_usage.call(server, "surveyed")["usage"]
 
 
 @pytest.mark.parametrize("converts", [False, pytest.param(True, marks=needs_1_12)])

@@ -10,7 +10,7 @@ import shutil
 import zlib
 
 import pytest
-from test_deleted_fields import BINARIES, needs
+from real_binaries import BINARIES, needs
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import Api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.query import TimedOut
