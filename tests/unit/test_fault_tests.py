@@ -170,6 +170,30 @@ def test_the_collection_has_the_phrases():
     assert sorted(words for words in first_arguments("phrase") if words not in plugins) == []
 
 
+def imported_names(file):
+    """Yield the dotted name of everything that a file imports."""
+    for node in ast.walk(ast.parse(file.read_bytes())):
+        if isinstance(node, ast.Import):
+            yield from (alias.name for alias in node.names)
+        elif isinstance(node, ast.ImportFrom):
+            yield from (f"{node.module or ''}.{alias.name}" for alias in node.names)
+
+
+@pytest.mark.parametrize(
+    "directory", ["tests/faults", "tests/integration", "tests/bench", "tests/real", "tests/tools", "molecule"]
+)
+def test_no_file_imports_a_test_file(directory):
+    """Shared code belongs in a helper module. Otherwise "make faults" repeats a test whenever the other one changes."""
+    files = sorted((ROOT / directory).rglob("*.py"))
+    assert files
+    imports = []
+    for file in files:
+        for name in imported_names(file):
+            if any(part.startswith("test_") for part in name.split(".")):
+                imports.append(f"{file.relative_to(ROOT)}: {name}")
+    assert imports == []
+
+
 def reads_console(tree):
     """Return whether code uses a run's output for more than the message of a failure."""
     messages = set()
