@@ -17,8 +17,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from change import Change
-from test_influxdb2 import Change2
+from change import Change, Change2
 from trial import lose_wal_in_new_version
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
