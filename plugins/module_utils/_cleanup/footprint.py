@@ -16,7 +16,7 @@ import os
 
 from .. import _annotations as t  # noqa: F401
 from .._backup.location import JOB, RESTORE_JOB
-from .._host import execution
+from .._host import execution, own_files
 from .._host.job import Lock
 from .._host.paths import matches, path_text
 from .._host.store import read_json
@@ -24,10 +24,9 @@ from .._packages.deb.conffiles import REBUILT
 from .._packages.rpm.rpm_file import BUILD_HOST
 from . import former_formats, leftovers
 
+DROP_INS = ("/etc/systemd/system/*.service.d/dbfleet-*.conf", "/run/systemd/system/*.service.d/dbfleet-*.conf")
 FILES = (
     "/etc/default/*.dbfleet",
-    "/etc/systemd/system/*.service.d/dbfleet-*.conf",
-    "/run/systemd/system/*.service.d/dbfleet-*.conf",
     "/etc/haproxy/haproxy.cfg.cast-*",
     "/tmp/dbfleet-rehearsal-*",
     execution.COPIES,
@@ -55,8 +54,10 @@ def find(state_dir, run, root=""):
 
 def _files(state_dir, root):
     # type: (str, str) -> list[str]
-    """Return the file of CouchDB's former formats, the matches of FILES, and our entries beside the service's directories."""
+    """Return the file of CouchDB's former formats, our drop-ins, the matches of FILES, and our entries beside the data."""
     paths = former_formats.find(state_dir, root)
+    for pattern in DROP_INS:
+        paths += [path for path in sorted(glob.glob(root + pattern)) if own_files.is_own(path)]
     for pattern in FILES:
         paths += sorted(glob.glob(root + pattern))
     for directory in sorted(leftovers.recorded_directories(state_dir)):

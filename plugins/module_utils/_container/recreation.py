@@ -18,7 +18,7 @@ import re
 
 from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, name_list
-from .._host import procfs
+from .._host import own_files, procfs
 from .._host.store import make_dir
 from .._runtime import description, published
 from .._runtime.container import Container, namespace, pids_named
@@ -216,7 +216,7 @@ def _differences(definition, model, copies):
         path
         for path, text in sorted(texts.items())
         if text != procfs.read_text(copies + os.path.realpath(path))
-        and not os.path.basename(path).startswith("dbfleet-")
+        and not own_files.is_own(path)
     ]
     if not edited:
         return []

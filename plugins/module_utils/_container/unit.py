@@ -22,7 +22,7 @@ import os
 import re
 
 from .. import _annotations as t  # noqa: F401
-from .._host import procfs, restart, unit_files
+from .._host import own_files, procfs, restart, unit_files
 from .._host.binding import Binding
 from .._host.command import run_command
 from .._host.files import digest_of
@@ -243,8 +243,7 @@ class Unit(Definition):
         script_inputs = unit_command.inputs_of_script("\n".join(self._texts().values()))
         edited = []
         for path in sorted(set(self.files + script_inputs)):
-            is_own_drop_in = os.path.basename(path).startswith("dbfleet-")
-            if not restart.is_newer(path, first_process.started) or is_own_drop_in:
+            if not restart.is_newer(path, first_process.started) or own_files.is_own(path):
                 continue
             if own_edits.get(path) != digest_of(path):
                 edited.append(path)

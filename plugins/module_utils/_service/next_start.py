@@ -17,7 +17,7 @@ import re
 from .. import _annotations as t  # noqa: F401
 from .._errors import FleetError, name_list, problem_of
 from .._evidence import DATA_HIDDEN, finding, unknown
-from .._host import service_info, staleness
+from .._host import own_files, service_info, staleness
 from . import access, listeners, rule
 from .observer import Observer  # noqa: F401
 
@@ -100,7 +100,7 @@ def _unit_files(observer):
     # type: (Observer) -> list[str]
     """Return the files that define the service, except those that a run itself edits after a start."""
     paths = service_info.service_files(observer.service)
-    return [path for path in paths if "dbfleet" not in path and not path.startswith(("/run/", "/etc/init.d/"))]
+    return [path for path in paths if not own_files.is_own(path) and not path.startswith(("/run/", "/etc/init.d/"))]
 
 
 def _listed(differences):

@@ -25,3 +25,17 @@ def test_files_and_rebuilt_packages_are_listed(tmpdir):
         ("package", "haproxy"),
         ("package", "influxdb"),
     ]
+
+
+def test_only_our_own_drop_ins_are_listed(tmpdir):
+    own = [
+        "etc/systemd/system/haproxy.service.d/dbfleet-start.conf",
+        "etc/systemd/system/influxdb.service.d/dbfleet-restore.conf",
+        "etc/systemd/system/influxdb.service.d/dbfleet-series.conf",
+        "etc/systemd/system/keepalived.service.d/dbfleet-deferred.conf",
+        "run/systemd/system/influxdb.service.d/dbfleet-held-71.stop.conf",
+    ]
+    for path in own + ["etc/systemd/system/haproxy.service.d/dbfleet-lab.conf"]:
+        tmpdir.ensure(path)
+    found = footprint.find(str(tmpdir.join("state")), lambda _argv: Result(0, "", ""), str(tmpdir))
+    assert [one["name"] for one in found] == [str(tmpdir.join(path)) for path in own]

@@ -197,3 +197,18 @@ def test_the_addresses_and_certificates_of_haproxy():
     sections = unloaded.sections_of(text)
     assert unloaded.bound_addresses(sections) == {80: ["0.0.0.0", "::"], 81: ["127.0.0.1"]}
     assert unloaded.tls_files(sections) == ["/etc/a.pem"]
+
+
+def test_an_edit_of_the_operators_drop_in_counts_whatever_its_name():
+    directory = "/etc/systemd/system/influxdb.service.d/"
+    theirs = [directory + "dbfleet-limits.conf", "/etc/systemd/system/dbfleet-influxdb.service"]
+
+    class Server(object):
+        def __init__(self):
+            self.service = {
+                "unit_files": theirs + [directory + "dbfleet-start.conf", directory + "zz-dbfleet-drill.conf"],
+                "scripts": [],
+                "environment_files": ["/etc/default/influxdb.dbfleet"],
+            }
+
+    assert next_start._unit_files(Server()) == theirs
