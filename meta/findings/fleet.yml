@@ -60,7 +60,9 @@ certificate-unchecked:
 change-bypassed:
   severity: warning
   meaning: A newer version than the last run left was installed from outside.
-  action: Check the data, and run the upgrade with that version as the target, which records it.
+  action: >-
+    Check the data, and run the upgrade with that version as the target, which records it.
+    Or [downgrade](../rollback.md#downgrading-an-upgrade-from-outside) with `fleet_rollback_version` and `fleet_rollback_package`.
 change-undone:
   severity: error
   meaning: An older version than the last run left was installed from outside. A warning if it serves, or if this run resolves it.

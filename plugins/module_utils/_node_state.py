@@ -121,6 +121,12 @@ def state_of(evidence, misreads=lambda _reader, _writer: False):
     return _CONSISTENT
 
 
+def expected_version(changes):
+    # type: (t.Sequence[Change]) -> str
+    """Return the version that the last run left, or "". changes: as in Evidence."""
+    return _version_left_by_last_run(_parsed_changes(changes))
+
+
 def _sort_key(version):
     # type: (str) -> t.Optional[tuple[int, ...]]
     """Return a key that puts a pre-release before its release, or None if the text is not a version."""

@@ -107,6 +107,20 @@ def _unsupported(message: str, remedy: str = OTHER_WAYS) -> Finding:
     return finding(UNSUPPORTED, "error", message, remedy)
 
 
+def note_support(fleet: Fleet, path: str) -> None:
+    """Note that the node's product can be downgraded, and offer that if a newer version was installed from outside."""
+    if fleet.runtime or fleet.binary:
+        return
+    fleet.downgrade_path = path
+    state = fleet.state
+    if state.get("name") == "bypassed" and not version_obstacle(path, state["installed"], state["expected"]):
+        offer = (
+            f"to return to {state['expected']}, run dbfleet.upgrade.rollback with"
+            f" fleet_rollback_version={state['expected']} and its package as fleet_rollback_package"
+        )
+        fleet.state = {**state, "remedy": f"{state['remedy']}; {offer}"}
+
+
 def select(fleet: Fleet, node: Facts, path: str, obstacle: tuple[str, str] | None = None) -> None:
     """End a product's detection: if the node needs a downgrade and can have one, make that its last change.
 

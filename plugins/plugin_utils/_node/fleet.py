@@ -188,6 +188,7 @@ class Fleet(Scope):
     earlier_runs = Fact[list[str]]([])  # the ids of those that worked on the same upgrade
     latest_upgrade = Fact[LatestUpgrade]({})  # only in a rollback that names neither a run nor a version
     is_rolled_back = Fact(False)  # it already runs the version to which this rollback returns
+    downgrade_path = Fact("")  # the key of downgrade.SUPPORTED, if its product and installation allow a downgrade
     downgrade_package = Fact[PackageInfo]({})  # fleet_rollback_package or its error, with fleet_rollback_version
     is_downgrade = Fact(False)  # its last change is an upgrade from outside, which this run undoes with that package
     downgrade_errors = Fact[list[Finding]]([])  # why it cannot have the downgrade that it needs

@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from ...module_utils._node_state import CHANGE, FINDINGS, Evidence, state_of
+from ...module_utils._node_state import CHANGE, FINDINGS, Evidence, expected_version, state_of
 from ...module_utils._release import number
 from .._records import Facts, Finding, Severity
 from .._records.change import LatestUpgrade
@@ -81,6 +81,7 @@ def node_state(
         has_containers=bool(node.get("containers")),
         installed=installed,
         running=running,
+        expected=expected_version(changes),
         latest=changes[-1]["id"] if changes else "",
         is_after_downgrade=bool(changes) and _is_finished_downgrade(changes[-1], installed),
     )

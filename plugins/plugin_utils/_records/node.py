@@ -39,6 +39,7 @@ class NodeState(TypedDict, total=False):
     undo: Change | None
     installed: str
     running: str
+    expected: str  # the version that the last run left
     latest: str  # the id of the product's last entry in the record
     is_after_downgrade: bool  # that entry is a downgrade to the installed version
     has_containers: bool  # one of them may respond in place of the service

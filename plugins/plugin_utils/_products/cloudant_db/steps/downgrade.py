@@ -25,7 +25,10 @@ from ..scope import CloudantDb
 
 def select(db: CloudantDb) -> None:
     """End the detection: let a rollback undo an upgrade from outside, if the node needs that."""
-    if not db.fleet.downgrade_package or not db.is_couchdb:
+    if not db.is_couchdb:
+        return
+    downgrade.note_support(db.fleet, "couchdb")
+    if not db.fleet.downgrade_package:
         return
     obstacle = None
     if not db.node["server"]:

@@ -71,6 +71,7 @@ def detect(db: InfluxDB) -> None:
 
 def select_downgrade(db: InfluxDB, path: str) -> None:
     """Let a rollback undo an upgrade from outside, if the node needs that."""
+    downgrade.note_support(db.fleet, path)
     if not db.fleet.downgrade_package:
         return
     obstacle = None

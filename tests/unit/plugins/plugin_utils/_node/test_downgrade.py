@@ -19,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant
     trial_findings,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.scope import InfluxDB
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps.detection import select_downgrade
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps.trial import note_missing_trial
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan import test_planner as planner
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
@@ -229,3 +230,21 @@ def test_the_old_erlang_must_connect_to_the_other_members(old_erts, expected):
     node = {"processes": [{"service": True, "exe": "/opt/couchdb/erts-14.2/bin/beam.smp"}]}
     package = {"files": [f"/opt/couchdb/erts-{old_erts}.3/bin/beam.smp"]}
     assert ids(erlang_gap.downgrade_findings(node, package, "3.2.2")) == expected
+
+
+@pytest.mark.parametrize(
+    ("left", "facts", "is_offered"),
+    [
+        (OLD, {}, True),
+        ("1.7.11", {}, False),
+        (OLD, {"fleet_runtime": {"reference": "influxdb:1.12.4"}}, False),
+        (OLD, {"fleet_node": {"version": NEW, "binary": "/opt/influxd"}}, False),
+    ],
+)
+def test_the_remedy_for_an_upgrade_from_outside_names_a_downgrade_that_is_supported(left, facts, is_offered):
+    record = {"backups": [], "changes": [{"id": f"influxdb-1.6.7-{left}", "phase": "applied"}]}
+    state = node_state({**NODE, "processes": [], "resume": None, "state": record}, ["influxdb"], NEW)
+    db = detected(scope=InfluxDB, fleet_state=state, fleet_downgrade_package={}, **facts)
+    select_downgrade(db, "influxdb")
+    offer = f"fleet_rollback_version={left} and its package as fleet_rollback_package"
+    assert (state["name"], db.fleet.state["remedy"].endswith(offer)) == ("bypassed", is_offered)
