@@ -536,8 +536,8 @@ rollback-removed:
   action: Downgrade with `fleet_rollback_version` and `fleet_rollback_package`, return to a full backup with the `restore` playbook, or restore your own.
 rollback-version:
   severity: error
-  meaning: Undoing the node's last upgrade does not lead to `fleet_rollback_version`.
-  action: Roll back one upgrade at a time, correct the version, or exclude the node. After an upgrade from outside, set `fleet_rollback_package`.
+  meaning: Undoing the node's last upgrade does not lead to `fleet_rollback_version`. Or an older `fleet_rollback_package` is set without that version.
+  action: Roll back one upgrade at a time, correct the version, or exclude the node. After an upgrade from outside, set both variables.
 rollouts-differ:
   severity: error
   meaning: The selected nodes would undo different rollouts, or a later upgrade has begun and changed none of them.

@@ -12,6 +12,7 @@ A dry run or a refused plan leaves no planned nodes, and the plays that change n
 from __future__ import annotations
 
 from datetime import datetime, timezone
+from functools import partial
 from typing import Any
 
 from ....module_utils._errors import FleetError
@@ -28,7 +29,7 @@ from ..._records.run import HostSelection, RunInfo, RunSettings
 from ..._steps.errors import reason
 from ..._steps.scope import flag
 from ..._versions import is_later
-from .. import hooks, package_files, planning, refused_upgrades, waves
+from .. import hooks, package_files, planning, refused_upgrades, unused_package, waves
 from ..backup_plan import BackupPlan
 from ..detection import plan_nodes
 from ..packages import architecture_errors
@@ -195,6 +196,8 @@ def plan(fleet: Fleet) -> None:
             node["findings"].insert(0, errors[node["name"]])
         if is_reviewed:
             node["findings"] += hooks.review_blockers(fleet.host.hostvars[node["name"]])
+    if fleet.direction == "rollback" and not run.settings["rollback_version"] and not run.settings["rollback_run"]:
+        unused_package.add_findings(nodes, fleet.host.hostvars, partial(_read_package, fleet))
     backups = BackupPlan(nodes, fleet.host.hostvars, has_deadline=bool(run.settings.get("deadline")))
     backups.decide()
     result = _call_planner(fleet, nodes)
