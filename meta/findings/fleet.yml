@@ -59,7 +59,7 @@ certificate-unchecked:
   action: Install `openssl`. If you accept the finding, an expired certificate stays in place.
 change-bypassed:
   severity: warning
-  meaning: A newer version than the last run left was installed from outside.
+  meaning: A newer version than the last run left was installed from outside. It is an error in a rollback, which cannot undo that.
   action: >-
     Check the data, and run the upgrade with that version as the target, which records it.
     Or [downgrade](../rollback.md#downgrading-an-upgrade-from-outside) with `fleet_rollback_version` and `fleet_rollback_package`.

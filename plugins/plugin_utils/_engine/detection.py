@@ -16,7 +16,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from ...module_utils._node_state import APPLIED
+from ...module_utils._node_state import APPLIED, UNDONE
 from ...module_utils._product_names import concerns, product_of
 from ...module_utils._release import number as release_number
 from ...module_utils._verdict import accepted_ids
@@ -168,9 +168,13 @@ def idle_footprint(facts: Facts) -> list[str]:
 
 def _rollback_removed(facts: Facts, version: str) -> bool:
     """Return whether the cleanup playbook removed the backup of the change that led to this version."""
+    if facts.get("fleet_state", {}).get("name") == "bypassed":  # no change of ours led to it
+        return False
+    changes = role_record(facts).get("state", {}).get("changes", ())
+    undone = [change["id"] for change in changes if change["phase"] == UNDONE]
     cleanup_record = read_note(facts.get("fleet_cleanup_record") or {})
     for change_id in cleanup_record.get("changes", ()):
-        if change_id.count("-") != 2:
+        if change_id.count("-") != 2 or change_id in undone:
             continue
         path, _source, target = change_id.split("-")
         if not concerns(path, product_of(facts.get("fleet_role"))):

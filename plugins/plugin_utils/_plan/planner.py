@@ -67,6 +67,7 @@ from .resolve import (
 from .review import refuse_excluded
 from .rollback import (
     plan_rollback,
+    refuse_outside_upgrades,
     refuse_partial_downgrades,
     refuse_split_clusters,
     refuse_without_backup,
@@ -112,9 +113,12 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
         planned = skip_rolled_back(planned, fleet, settings)
         planned, backup_errors = refuse_without_backup(planned, fleet)
         findings += backup_errors
+        undoes_latest = not settings.rollback_run and not settings.rollback_version
+        if undoes_latest:
+            planned, findings = refuse_outside_upgrades(planned, fleet, findings)
         planned, downgrade_errors = refuse_partial_downgrades(planned)
         findings += downgrade_errors
-        if not settings.rollback_run and not settings.rollback_version:
+        if undoes_latest:
             planned, rollout_errors = keep_to_one_rollout(planned, fleet, settings)
             findings += rollout_errors
 

@@ -20,6 +20,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from ...module_utils._node_state import FINDINGS
 from ...module_utils._release import number
 from .._versions import revisions_of, same
 from .model import (
@@ -165,6 +166,31 @@ def refuse_without_backup(
         if not _runs_target(node, targets) and not _missed_later_upgrade(node, nodes):
             errors.append(_backup_removed(node))
     return refuse(planned, errors), errors
+
+
+def refuse_outside_upgrades(
+    planned: Sequence[PlannedNode], nodes: Sequence[Node], findings: Sequence[Finding]
+) -> tuple[list[PlannedNode], list[Finding]]:
+    """Refuse the nodes that would roll back if their latest upgrade had not been made from outside.
+
+    Return all entries, and all findings. The warning about such an upgrade has become an error.
+    """
+    targets = _rollback_targets(planned)
+    names = set()
+    for entry, node in zip(planned, nodes, strict=True):
+        if entry.state != NOTHING or node.is_rolled_back:
+            continue
+        if not _runs_target(node, targets) and not _missed_later_upgrade(node, nodes):
+            names.add(node.name)
+
+    errors = []
+    others = []
+    for finding in findings:
+        if finding.id == FINDINGS["bypassed"] and finding.node in names:
+            errors.append(replace(finding, severity="error", accepted=False))
+        else:
+            others.append(finding)
+    return refuse(planned, errors), [*others, *errors]
 
 
 def _missed_later_upgrade(node: Node, nodes: Sequence[Node]) -> bool:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import detection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.rollout import Rollout, State
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import downgrade
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import last_change, swap_id
@@ -248,3 +249,35 @@ def test_the_remedy_for_an_upgrade_from_outside_names_a_downgrade_that_is_suppor
     select_downgrade(db, "influxdb")
     offer = f"fleet_rollback_version={left} and its package as fleet_rollback_package"
     assert (state["name"], db.fleet.state["remedy"].endswith(offer)) == ("bypassed", is_offered)
+
+
+@pytest.mark.parametrize(
+    ("state", "phase", "is_removed"),
+    [("consistent", "applied", True), ("bypassed", "applied", False), ("consistent", "undone", False)],
+)
+def test_cleanup_is_blamed_only_for_the_upgrade_that_installed_the_version(state, phase, is_removed, monkeypatch):
+    monkeypatch.setattr(detection, "read_note", lambda _result: {"changes": [CHANGE["id"]]})
+    record = {"state": {"changes": [{**CHANGE, "phase": phase}]}}
+    facts = {"fleet_role": "influxdb", "fleet_state": {"name": state}, "influxdb_node": record}
+    assert detection._rollback_removed(facts, NEW) == is_removed
+
+
+BYPASSED = planner.node("a", version=NEW, findings=[planner.found("change-bypassed", "warning")])
+
+
+def test_a_plain_rollback_is_refused_after_an_upgrade_from_outside():
+    plan = planner.plan(BYPASSED, direction="rollback")
+    assert (plan.verdict, planner.ids(plan)) == ("refused", [("a", "change-bypassed", "error")])
+
+
+@pytest.mark.parametrize("options", [{"direction": "recover"}, {"direction": "rollback", "rollback_run": ["r1"]}])
+def test_a_run_that_means_another_change_only_warns_of_it(options):
+    assert planner.ids(planner.plan(BYPASSED, **options)) == [("a", "change-bypassed", "warning")]
+
+
+def test_a_node_that_our_later_rollout_has_not_reached_only_gets_the_warning():
+    later = {"id": f"influxdb-{NEW}-1.13.0", "source": NEW, "target": "1.13.0"}
+    latest = {**later, "stands": True, "runs": ["r1"], "began": 1, "awaited": ""}
+    upgraded = planner.node("b", version="1.13.0", last=later, latest_upgrade=latest)
+    plan = planner.plan(BYPASSED, upgraded, direction="rollback")
+    assert [node.state for node in plan.nodes] == ["nothing", "upgrade"]
