@@ -36,6 +36,7 @@ from .._host.job import try_flock
 from .._host.paths import list_dir, os_path, path_text
 from .._host.store import make_dir, read_json, write_json
 from .._influxdb.trial.workspace import Workspace
+from .._node_state import UNDONE
 from .._product_names import product_of
 from . import blockers, drift, former_formats, in_use, leftovers, ownership
 from .container import remove_view
@@ -116,7 +117,7 @@ def _clean(state_dir, params, check_mode):
     names = [os.path.basename(backup) for backup in intact_backups]
     changes = [path_text(name) for name in names if leftovers.RETIRED_MARK not in name]
 
-    result = _result(removable, kept, changes)
+    result = _result(removable, kept, _with_rollback(state_dir, changes))
     result.update(_couchdb_versions(state_dir, params))
     if changes:
         result["upgrades"] = drift.standing_upgrades(state_dir, products)
@@ -131,6 +132,16 @@ def _clean(state_dir, params, check_mode):
         for product in products:
             remove_view(state_dir, product)
     return result
+
+
+def _with_rollback(state_dir, changes):
+    # type: (str, list[str]) -> list[str]
+    """Return the ids without those that offer no rollback: of downgrades, and of upgrades that are undone."""
+    if not changes:
+        return []
+    state = run_state.state(state_dir)
+    undone = [change["id"] for change in state["changes"] if change["phase"] == UNDONE]
+    return [change_id for change_id in changes if change_id not in undone + state["downgrades"]]
 
 
 def _couchdb_versions(state_dir, params):

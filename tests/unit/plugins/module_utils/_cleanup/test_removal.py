@@ -332,3 +332,16 @@ def test_only_the_selected_product_blocks_a_cleanup(shared):
         shared.clean()
     assert summarize(shared.path("state"), [], "couchdb")["unfinished"] == []
     assert shared.clean(products=["couchdb"])["changed"]
+
+
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [
+        (BACKUP + "/downgrade.json", {"version": "1.8.10"}),
+        ("state/swap.json", {"id": CHANGE, "finished": True, "outcome": "restored"}),
+    ],
+)
+def test_no_rollback_is_lost_after_a_downgrade_or_a_rollback(node, name, content):
+    node.write(name, content)
+    result = node.clean()
+    assert (result["changed"], result["rollback_removed"]) == (True, [])
