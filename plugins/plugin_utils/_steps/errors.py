@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from ...module_utils._errors import FleetError, error_in, split_remedy
+from ...module_utils._errors import FleetError, abridged, error_in, split_remedy
 from .._ansible.results import is_hidden
 from .._records import Facts, Finding
 
@@ -30,6 +30,10 @@ _REFUSED_PYTHON = re.compile(
     r"(?:Ansible requires|ansible-core requires a minimum of) Python.* Current version: (?P<version>[\d.]+)"
 )
 """Ansible's own check, on a Python that can still compile its wrapper."""
+_NON_ZERO = ("non-zero return code", "The command exited with a non-zero return code")
+"""The messages of a failed command, in older and newer versions of ansible-core."""
+_ECHOED_COMMAND = re.compile(r"\++ |.*: line \d+: `")
+"""A line in which a shell repeats a command, with set -x or after a syntax error. A command may hold a secret."""
 _USE_ANOTHER_PYTHON = (
     "What to do: set ansible_python_interpreter to a supported Python."
     " For 2.7, 3.6 or 3.7, use ansible-core 2.16, and for 3.8, ansible-core 2.19"
@@ -38,14 +42,10 @@ _USE_ANOTHER_PYTHON = (
 
 def reason(result: Facts) -> str:
     """Return the error of a failed task as one sentence. That of a loop is the error of its first failed item."""
-    for item_result in result.get("results", ()):
-        if item_result.get("failed"):
-            return reason(item_result)
-
-    message = str(result.get("msg") or "").strip()
-    message = _WRAPPED.sub("", message)
+    result = _first_failure(result)
+    message = _message(result)
     message = _BAD_TEMPLATE.sub("a value is not a valid template. Mark a password with braces as !unsafe", message)
-    if not message or message.startswith((*CRASHED, "non-zero return code")):
+    if not message or message.startswith((*CRASHED, *_NON_ZERO)):
         message = _error_in_output(result) or message
     if not message:
         message = "no reason was given"
@@ -57,6 +57,17 @@ def reason(result: Facts) -> str:
     if not message.endswith((".", "!", "?")):
         message += "."
     return message
+
+
+def _first_failure(result: Facts) -> Facts:
+    for item_result in result.get("results", ()):
+        if item_result.get("failed"):
+            return _first_failure(item_result)
+    return result
+
+
+def _message(result: Facts) -> str:
+    return _WRAPPED.sub("", str(result.get("msg") or "").strip())
 
 
 def variable_error(error: BaseException) -> str:
@@ -92,8 +103,20 @@ def hook_reason(result: Facts, hook: str, task: str, no_log: Any) -> str:
     if no_log or is_hidden(result):
         error = "the output is hidden by no_log."
     else:
-        error = reason(result)
+        error = _command_failure(_first_failure(result)) or reason(result)
     return f"The {hook} hook failed at '{task}': {error}"
+
+
+def _command_failure(result: Facts) -> str:
+    """Return the exit code and the last line of stderr, or "" if the result is not that of a failed command."""
+    if not result.get("rc") or not _message(result).startswith(_NON_ZERO):
+        return ""
+    failure = f"The command exited with code {result['rc']}"
+    stderr = str(result.get("stderr") or "")
+    lines = [line.strip() for line in stderr.splitlines() if line.strip() and not _ECHOED_COMMAND.match(line)]
+    if lines:
+        failure += f": {abridged(lines[-1])}"
+    return f"{failure.removesuffix('.')}."
 
 
 def inspection_finding(result: Facts, task: str = "") -> Finding:

@@ -78,6 +78,26 @@ def test_reason_is_the_sentence_that_matters(result: dict[str, Any], expected: s
     assert errors.reason(result) == expected
 
 
+@pytest.mark.parametrize("message", ["non-zero return code", "The command exited with a non-zero return code."])
+@pytest.mark.parametrize(
+    ("stderr", "ending"),
+    [
+        ("Reading lists\nE: The disk is full.\n", ": E: The disk is full."),
+        ("", "."),
+        ("curl: (7) refused\n+ logout -p secret", ": curl: (7) refused."),
+        ("sh: -c: line 1: syntax error\nsh: -c: line 1: `login -p secret ('", ": sh: -c: line 1: syntax error."),
+    ],
+)
+def test_a_hooks_command_shows_its_exit_code_and_error(message: str, stderr: str, ending: str) -> None:
+    result = {"failed": True, "msg": message, "rc": 3, "cmd": "login -p secret", "stdout": "secret", "stderr": stderr}
+    opening = "The while_stopped hook failed at 'Patch': "
+    for given in (result, {"msg": "One or more items failed", "results": [result]}):
+        shown = errors.hook_reason(given, "while_stopped", "Patch", no_log=False)
+        assert shown == f"{opening}The command exited with code 3{ending}"
+        hidden = errors.hook_reason(given, "while_stopped", "Patch", no_log=True)
+        assert hidden == f"{opening}the output is hidden by no_log."
+
+
 def wish(run: dict[str, Any] | None = None, **of_node: Any) -> dict[str, Any]:
     """Return the facts of a host with requested settings."""
     defaults = {"target_version": "1.4.3", "package": {"file": "x.deb"}, "rollback_package": {}, "accept": []}
