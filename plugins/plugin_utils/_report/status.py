@@ -108,6 +108,12 @@ def was_changed(node: Evidence) -> bool:
     return any(entry["phase"] in _CHANGING_PHASES for entry in _entered_phases(node))
 
 
+def was_restarted(node: NodeReport) -> bool:
+    """Return whether the playbook restart has started a node's server again, whatever has failed afterwards."""
+    entry = _last_entry(node, "restart")
+    return entry is not None and entry["status"] == "ok"
+
+
 def may_have_changed(node: NodeReport) -> bool:
     """Return whether the report must not say that a node is unchanged."""
     return node["status"] in ("done", "relapsed", "unknown") or was_changed(node)

@@ -41,6 +41,7 @@ class _Phrase(NamedTuple):
 
 
 _IS = _Phrase("is", "are")
+_WAS = _Phrase("was", "were")
 _RUNS = _Phrase("runs", "run")
 
 _FAILURES = {
@@ -333,13 +334,17 @@ def _restarts(run: RunDetails, nodes: Nodes) -> str:
     planned = _with_status(nodes, "planned")
     unchanged = _with_status(nodes, "nothing")
     postponed = _with_status(nodes, "later")
+    failed_later = [node for node in _with_status(nodes, *status.BAD) if status.was_restarted(node)]
     clauses = []
     if done:
-        clauses.append(f"{_fraction(done, nodes)} {_Phrase('was', 'were').of(done)} restarted{_verification(done)}")
+        clauses.append(f"{_fraction(done, nodes)} {_WAS.of(done)} restarted{_verification(done)}")
+    if failed_later:
+        too = " too" if done else ""
+        clauses.append(f"{_names(failed_later)} {_WAS.of(failed_later)} restarted{too}")
     if planned:
         verb = "would be restarted" if status.is_dry(run) else "not started"
         clauses.append(f"{_fraction(planned, nodes)} {verb}")
-    if not done and not planned:
+    if not clauses:
         clauses.append("No restart was completed" if _with_status(nodes, *status.BAD) else "No node was restarted")
     if unchanged:
         clauses.append(f"{_names(unchanged)} {_Phrase('needs', 'need').of(unchanged)} no restart")
