@@ -36,6 +36,7 @@ from .records import (
     RunDetails,
     Totals,
 )
+from .reminder import with_reminder
 from .run_outcome import run_outcome
 from .sanitize import to_builtin, without_secrets
 from .status import (
@@ -57,7 +58,7 @@ def build(run: object, plan: object, nodes: object) -> Report:
     the_run = normalize.read_run(inputs["run"])
     the_plan = normalize.read_plan(inputs["plan"])
     results = _node_reports(the_run, the_plan, normalize.read_nodes(inputs["nodes"]))
-    return {
+    report: Report = {
         "schema": SCHEMA,
         "ok": is_ok(the_run, the_plan, results),
         "outcome": run_outcome(the_run, the_plan, results),
@@ -71,6 +72,8 @@ def build(run: object, plan: object, nodes: object) -> Report:
         "plan": the_plan,
         "handback": handback(results),
     }
+    report["next"] = with_reminder(report)
+    return report
 
 
 def load(text: str, origin: str) -> Report:

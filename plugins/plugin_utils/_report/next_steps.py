@@ -6,9 +6,9 @@
 
 from __future__ import annotations
 
-from . import advice, clients, interruptions, not_checked, scheduled_work, status, stopped_queries
+from . import advice, interruptions, status
 from . import formatting as fmt
-from .records import NodeReport, Report
+from .records import Report
 
 TITLE = "What to do next"
 
@@ -38,40 +38,7 @@ def next_steps(report: Report, follows_plan: bool) -> list[str]:
             steps[0] = f"{fmt.hosts(entry['nodes'])}: {steps[0]}"
         lines += steps
 
-    if leftovers := _leftovers(report):
-        lines = [line.removeprefix(advice.NOTHING) for line in lines]
-        reminder = f"Look into what is marked {' or '.join(leftovers)}."
-        if report["ok"]:
-            lines.insert(len(stopped_queries.steps(report["nodes"])), reminder)
-        else:  # a failed node is more urgent
-            lines.append(reminder)
     is_said = any(advice.SAME_PLAYBOOK in line for line in lines)
     if not report["ok"] and not is_said and not is_interrupted:
         lines.append(advice.AGAIN)
     return lines
-
-
-def _leftovers(report: Report) -> list[str]:
-    """Return the labels of what the run leaves to the operator. A rollback can also break a client or miss a task."""
-    labels = []
-    if report["clients"]:
-        labels.append(f'"{clients.TITLE}"')
-    if any(node["scheduled_work"] and node["scheduled_work"]["missed"] for node in report["nodes"]):
-        labels.append(f'"{scheduled_work.MISSED}"')
-    if _has_lasting_gaps(report):
-        labels.append(f'"{not_checked.TITLE}"')
-    return labels
-
-
-def _has_lasting_gaps(report: Report) -> bool:
-    """Return whether a gap is on a node that stays as it is. The next run checks the other nodes again."""
-    if report["outcome"] == "complete":
-        return bool(report["not_checked"])
-    changed = {node["name"] for node in report["nodes"] if _stays_changed(node)}
-    return any(changed.intersection(entry["nodes"]) for entry in report["not_checked"])
-
-
-def _stays_changed(node: NodeReport) -> bool:
-    if node["status"] == "waiting":  # its clients are about to move, or it runs the new version
-        return True
-    return status.may_have_changed(node) and node["status"] not in ("nothing", "rolled_back")

@@ -5,6 +5,8 @@
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import page
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.markdown import markdown
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.summary import summary
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan.test_planner import node, plan
@@ -136,3 +138,10 @@ def test_a_node_that_was_rolled_back_leaves_its_harm_and_no_gaps():
 def test_a_migration_that_waits_ends_with_its_next_step():
     report = build(model.RUN, model.plan(model.MOVES), [model.WAITS])
     assert ending(report) == "  a: Switch it on."
+
+
+@pytest.mark.parametrize("render", [ending, page, markdown])
+def test_every_format_points_to_what_was_not_checked(render):
+    restart = model.plan(model.row("a"), direction="restart")
+    text = render(build(model.RUN, restart, [model.done("a", findings=[GAP])]))
+    assert ("Look into what is marked" in text, "Nothing." in text) == (True, False)
