@@ -19,8 +19,9 @@ from ...module_utils._evidence import DATA_HIDDEN, not_checked
 from ...module_utils._host import restart_record
 from ...module_utils._release import canonical
 from ...module_utils._service.rule import UNOBSERVED
+from ...module_utils._swap.steps import STOP, WAIT_READY
 from .._records import Facts, Finding, Result
-from .._records.change import Verification
+from .._records.change import Swap, Verification
 from .._steps.modules import NODE_CONTAINER, NODE_INFO
 from .._versions import same
 from . import live_process, packages
@@ -256,6 +257,18 @@ def _swap(fleet: Fleet, **options: Any) -> None:
     earlier = fleet.swap
     fleet.swap = earlier or {"outcome": "begun", "notes": []}  # also if the call fails
     fleet.swap = swaps(earlier, packages.run_swap(fleet, version=fleet.plan_node["from"], **options))
+    if earlier:
+        fleet.swap = {**fleet.swap, "downtime": _downtime_with_hook(fleet.swap)}
+
+
+def _downtime_with_hook(swap: Swap) -> float | None:
+    """Return the time from the first stop until the server responded. The hook ran between the two calls of node_swap."""
+    stops = [step for step in swap["steps"] if step["name"] == STOP]
+    responses = [step for step in swap["steps"] if step["name"] == WAIT_READY]
+    if not stops or not responses:
+        return None
+    responded = responses[-1]["started"] + responses[-1]["seconds"]
+    return float(round(responded - stops[0]["started"], 4))
 
 
 def with_accepted_loss(fleet: Fleet, comparison: Verification) -> Verification:

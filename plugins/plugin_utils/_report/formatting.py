@@ -238,6 +238,12 @@ def phase(name: str | None) -> str:
     return name or "phase"
 
 
+def swap_title(node: NodeReport) -> str:
+    """Return the heading of a node's stop, start and the steps around them."""
+    is_restart = any(entry["phase"] == "restart" for entry in node["timeline"])
+    return "Restart" if is_restart else "Version swap"
+
+
 def phase_duration(entry: Phase) -> str:
     """Format the duration of a phase."""
     if entry["status"] == "skipped":

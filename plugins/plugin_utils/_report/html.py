@@ -362,6 +362,7 @@ _FILTERS: dict[str, Callable[..., Any]] = {
     "status": fmt.STATUS_LABELS.get,
     "summary": _summary,
     "swap_steps": swap_steps,
+    "swap_title": fmt.swap_title,
     "targets": fmt.targets,
     "tone": fmt.tone,
     "version_change": _version_change,

@@ -225,7 +225,7 @@ def _swap(node: NodeReport) -> str:
     if not swap or not swap["steps"]:
         return ""
     steps = ", ".join(_swap_step(step) for step in swap["steps"])
-    text = f"Swap, {fmt.seconds(swap['downtime'])} of downtime: {steps}."
+    text = f"{fmt.swap_title(node)}, {fmt.seconds(swap['downtime'])} of downtime: {steps}."
     if swap["error"]:
         text += f" {swap['error']}"
     return _paragraphs([escaped(text), _titled_list("Notes", swap["notes"])])

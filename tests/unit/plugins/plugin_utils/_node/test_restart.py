@@ -181,3 +181,19 @@ def test_only_a_replaced_container_loses_its_edits(is_kept, changes_image, expec
 def test_a_drained_data_node_has_an_unfinished_restart():
     marker = {"influxdb_enterprise": {"balancers": [{}], "change": "influxdb_restart"}}
     assert restart.is_unfinished(server(role="influxdb_enterprise", state={"open": marker})[0])
+
+
+def test_the_downtime_of_a_restart_includes_its_hook(monkeypatch):
+    def result(outcome, downtime, *steps):
+        timed = [{"name": name, "started": started, "seconds": 0.25} for name, started in steps]
+        return {"outcome": outcome, "downtime": downtime, "steps": timed, "notes": [], "error": ""}
+
+    results = [result("stopped", 0.25, ("stop", 100.0)), result("restarted", 0.5, ("stop", 115.0), ("ready", 115.75))]
+    monkeypatch.setattr(restart.packages, "run_swap", lambda _fleet, **_options: results.pop(0))
+    fleet, _modules = server(fleet_hook_files=HOOK, state={"open": OPEN})
+    fleet.plan_node = {"from": "1.8.10"}
+    restart.decide(fleet, None)
+    restart.begin(fleet)
+    restart.stop_for_hook(fleet)
+    restart.start(fleet, lambda: "1.8.10")
+    assert fleet.swap["downtime"] == 16.0

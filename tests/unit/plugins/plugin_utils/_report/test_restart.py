@@ -6,6 +6,8 @@
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import page
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.markdown import markdown
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._report import test_model as model
 
@@ -23,3 +25,10 @@ def restart_phase(status="ok"):
 def test_the_verdict_says_whether_a_failed_node_was_restarted(status, phase, opening):
     result = {"name": "a", "outcome": {"status": "failed", "phase": phase}, "timeline": [restart_phase(status)]}
     assert build(model.RUN, PLAN, [result])["verdict"].startswith(opening)
+
+
+@pytest.mark.parametrize(("render", "heading"), [(page, "Restart: 16 s of"), (markdown, "Restart, 16 s of")])
+def test_a_restart_is_no_version_swap(render, heading):
+    swap = {"downtime": 16.0, "steps": [{"name": "stop", "status": "ok", "started": 0.0, "seconds": 0.5}]}
+    result = model.done("a", swap=swap, timeline=[restart_phase(), *model.VERIFIED])
+    assert heading in render(build(model.RUN, PLAN, [result]))
