@@ -47,7 +47,7 @@ _AFTER_CONVERSION = (
     + "Only dbfleet.upgrade.restore can undo the conversion of the data, without the writes since the full backup."
     " dbfleet.upgrade.cleanup frees the disk space, and removes a full backup in the state directory."
 )
-_AFTER_ROLLBACK = NOTHING + "The backups stay on the nodes, and the same upgrade can be run again."
+_AFTER_ROLLBACK = NOTHING + "Once you no longer need any backup or snapshot on the nodes, run dbfleet.upgrade.cleanup."
 _AFTER_RESTART = NOTHING + "The same command restarts no node again."
 _AFTER_MIGRATION = NOTHING + "The source keeps its data until you remove it."
 

@@ -590,7 +590,7 @@ def test_what_to_do_next_when_data_moves() -> None:
         (bad("a", "unreachable"), "Run the same playbook again", "dbfleet.upgrade.recover"),
         (bad("a", "rollback_failed"), "holds the backup in backup", "recorded no backup"),
         ({**bad("a", "failed"), "timeline": FAILED_VERIFY}, "Check first which version", "Not rolled back"),
-        (back(), "Nothing. The backups stay on the nodes", "Keep the backups"),
+        (back(), "Nothing. Once you no longer need any backup or snapshot", "Keep the backups"),
     ],
 )
 def test_what_to_do_next_on_a_rollback(facts: dict[str, Any], expected: str, without: str) -> None:
