@@ -5,5 +5,5 @@
 - name: Verify the data and the metadata against the snapshot
   dbfleet.upgrade.fleet_step: {step: influxdb2.verify_data}
 
-- name: Wait for writers to resend, backfill the skipped runs, and create a conversion's tasks
+- name: Wait for writers to resend, and bring the scheduled work up to date
   dbfleet.upgrade.fleet_step: {step: influxdb2.make_up_tasks}
