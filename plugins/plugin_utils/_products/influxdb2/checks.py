@@ -253,14 +253,14 @@ def loss_findings(losses: ChangeInfo, source: str) -> list[Finding]:
     return findings
 
 
-def lost_token_findings(losses: ChangeInfo, version: str) -> list[Finding]:
+def lost_token_findings(losses: ChangeInfo, version: str, config_path: str) -> list[Finding]:
     """Return a blocker for the tokens that a downgrade deletes. losses is from influxdb2_change_info."""
     lost = losses["lost"]
     if not lost:
         return []
     message = f"Only the hashes of these tokens are known, so {version} loses them: {name_list(lost, NAMES_SHOWN)}"
     remedy = (
-        "set use-hashed-tokens = false, restart the server, and give their clients new tokens. Then delete these, or add"
-        " tokens-lost to fleet_accept"
+        f"set use-hashed-tokens to false in {config_path}, restart the server, and give their clients new tokens."
+        " Then delete the old tokens, or add tokens-lost to fleet_accept"
     )
     return [finding("tokens-lost", "blocker", message, remedy, subjects=lost)]

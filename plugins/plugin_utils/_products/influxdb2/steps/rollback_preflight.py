@@ -82,8 +82,10 @@ def _check_losses(db: InfluxDB2, change: Change) -> ChangeInfo:
     )
     if "lost" in losses:
         db.lost = losses["lost"]
-        find_losses = checks.lost_token_findings if db.fleet.is_downgrade else checks.loss_findings
-        db.fleet.findings += find_losses(losses, change["source"])
+        if db.fleet.is_downgrade:
+            db.fleet.findings += checks.lost_token_findings(losses, change["source"], db.node["config_path"])
+        else:
+            db.fleet.findings += checks.loss_findings(losses, change["source"])
     else:
         db.fleet.findings += [_unknown_losses(db, error_in(losses))]
     return losses

@@ -22,6 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.scope import InfluxDB
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps.detection import select_downgrade
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps.trial import note_missing_trial
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2.checks import lost_token_findings
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan import test_planner as planner
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
@@ -281,3 +282,9 @@ def test_a_node_that_our_later_rollout_has_not_reached_only_gets_the_warning():
     upgraded = planner.node("b", version="1.13.0", last=later, latest_upgrade=latest)
     plan = planner.plan(BYPASSED, upgraded, direction="rollback")
     assert [node.state for node in plan.nodes] == ["nothing", "upgrade"]
+
+
+def test_the_remedy_for_lost_tokens_names_the_file_and_the_tokens_to_delete():
+    [blocker] = lost_token_findings({"lost": ["telegraf"]}, "2.7.12", "/etc/influxdb/config.toml")
+    assert "use-hashed-tokens to false in /etc/influxdb/config.toml," in blocker["remedy"]
+    assert "delete the old tokens" in blocker["remedy"]
