@@ -132,11 +132,11 @@ def _requested_reasons(fleet: Fleet) -> list[str]:
     return reasons
 
 
-def add_start_problem(fleet: Fleet, problem: str) -> None:
+def add_start_problem(fleet: Fleet, problem: str, config: str) -> None:
     """Add the error for a test start that has failed. It also explains why the settings could not be compared."""
     if problem:
         others = [entry for entry in fleet.findings if entry["id"] != UNOBSERVED]
-        fleet.findings = [*others, _start_finding(problem)]
+        fleet.findings = [*others, _start_finding(problem, config)]
 
 
 def untested_start(cause: str) -> Finding:
@@ -144,14 +144,15 @@ def untested_start(cause: str) -> Finding:
     return not_checked("on a test server whether the server starts again", cause)
 
 
-def require_start(fleet: Fleet, problem: str) -> None:
+def require_start(fleet: Fleet, problem: str, config: str) -> None:
     """Fail if the test start directly before the stop has failed. In a large fleet, preflight was hours ago."""
     if problem:
-        require_no_blockers(fleet, [_start_finding(problem)])
+        require_no_blockers(fleet, [_start_finding(problem, config)])
 
 
-def _start_finding(problem: str) -> Finding:
-    message = f"The server would not start again with its configuration (tested without data): {problem}"
+def _start_finding(problem: str, config: str) -> Finding:
+    """Return the error of a test start. config: the path of the configuration's file or directory."""
+    message = f"The server would not start again with the configuration {config} (tested without data): {problem}"
     return finding("restart-fails", "error", message, "correct the configuration, and run again")
 
 

@@ -30,7 +30,7 @@ def check_restart(db: CloudantDb) -> None:
         return
     if not db.is_couchdb:
         fleet.findings += [restart.untested_start("Cloudant Local cannot be started beside its service")]
-    restart.add_start_problem(fleet, _start_problem(db))
+    restart.add_start_problem(fleet, _start_problem(db), db.etc_dir)
     if _is_running(db) and not db.node["resume"]:
         FLAVOURS[db.flavour].check_maintenance(db)
 
@@ -58,7 +58,7 @@ def _start_problem(db: CloudantDb) -> str:
 
 def record_restart_baseline(db: CloudantDb) -> None:
     """Require a healthy cluster, and record its state. The node's own baselines follow, directly before its drain."""
-    restart.require_start(db.fleet, _start_problem(db))
+    restart.require_start(db.fleet, _start_problem(db), db.etc_dir)
     restart.begin(db.fleet)
     upgrade.record_cluster(db, upgrade.require_healthy_cluster(db))
     db.fleet.phase_detail = "members and _security recorded"

@@ -30,7 +30,7 @@ def check_restart(lb: Balancer) -> None:
     inspect = partial(lb.host.call, NODE_SERVICE, state="pending", **lb.service_options, **login)
     if not restart.decide(fleet, inspect if lb.node["service"]["active"] else None):
         return
-    restart.add_start_problem(fleet, lb.node["config_error"])
+    restart.add_start_problem(fleet, lb.node["config_error"], lb.config)
     if lb.states:
         resuming = resuming_balancers([state["name"] for state in lb.states], lb.host.hostvars)
         fleet.findings += last_balancer(lb.states, resuming)
@@ -43,7 +43,7 @@ def record_restart_baseline(lb: Balancer) -> None:
     """Validate the configuration again. The baseline itself is recorded directly before the failover."""
     pid = lb.node["service"]["pid"] or None
     result = lb.host.call(HAPROXY_CONFIG_INFO, service=lb.service, program=lb.program, config=lb.config, pid=pid)
-    restart.require_start(lb.fleet, result["error"])
+    restart.require_start(lb.fleet, result["error"], lb.config)
     restart.begin(lb.fleet)
     lb.fleet.phase_detail = "configuration validated"
 

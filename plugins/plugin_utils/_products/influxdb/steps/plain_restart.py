@@ -73,7 +73,7 @@ def decide(db: InfluxServer, responds: bool) -> bool:
 def check_next_start(db: InfluxServer, check_data: Callable[[], None]) -> None:
     """Check that the server would start again, and then its data, unless the restart will not compare that."""
     fleet = db.fleet
-    restart.add_start_problem(fleet, _start_problem(db))
+    restart.add_start_problem(fleet, _start_problem(db), db.node["config_path"])
     if not _has_test_server(db):
         fleet.findings += [restart.untested_start("the binary has only validated the configuration")]
     has_error = any(entry["severity"] == "error" for entry in fleet.findings)
@@ -131,7 +131,7 @@ def record_baselines(db: InfluxServer, record_service: Callable[..., None], has_
     record_service(**options) calls node_service for the state recorded.
     """
     fleet = db.fleet
-    restart.require_start(fleet, _start_problem(db))
+    restart.require_start(fleet, _start_problem(db), db.node["config_path"])
     restart.begin(fleet)
     if fleet.restart["is_unfinished"]:
         if has_data:

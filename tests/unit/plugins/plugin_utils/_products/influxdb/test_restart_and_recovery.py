@@ -12,6 +12,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.start import start_needs
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps import (
     catch_up,
+    plain_restart,
     preflight,
     rehearse,
     restart,
@@ -191,3 +192,11 @@ def test_a_rehearsal_says_that_it_could_not_read_the_request_log():
     db, _modules = node({"node_service": {"failed": True, "msg": "No log"}})
     [gap] = rehearse._find_request_log(db)
     assert gap["message"] == "Could not check the syntax of every client's queries: No log."
+
+
+def test_a_restart_that_would_fail_names_the_configuration():
+    db, _modules = node({"influxdb_rehearsal": {"problem": "cannot load TOML value of type string"}})
+    db.fleet.restart = {"is_unfinished": False}
+    plain_restart.check_next_start(db, check_data=lambda: None)
+    [error] = findings_of(db, "restart-fails")
+    assert NODE["config_path"] in error["message"]
