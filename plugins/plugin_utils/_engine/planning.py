@@ -42,6 +42,7 @@ OPTIONS: dict[str, Any] = {
     "skip_refused": {"type": "str", "default": "0"},
     "rollback_run": {"type": "list", "elements": "str", "default": []},
     "rollback_version": {"type": "str", "default": ""},
+    "restart_all": {"type": "str", "default": ""},
     "rollback_command": {"type": "str", "default": ""},
     "omitted_options": {"type": "list", "elements": "str", "default": []},
 }

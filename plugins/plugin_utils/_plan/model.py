@@ -326,6 +326,7 @@ class Options:
     skip_refused: str = "0"
     rollback_run: tuple[str, ...] = ()
     rollback_version: str = ""
+    restart_all: str = ""
     rollback_command: str = "ansible-playbook dbfleet.upgrade.rollback -i INVENTORY"
     omitted_options: tuple[str, ...] = ()
     saved_canaries: tuple[str, ...] = ()
@@ -358,6 +359,7 @@ def read_options(entry: Any) -> Options:
         soak_time=data.number("soak_time"),
         deadline=data.number("deadline"),
         rollback_version=data.text("rollback_version"),
+        restart_all=data.text("restart_all"),
         rollback_command=data.text("rollback_command") or Options.rollback_command,
         omitted_options=tuple(data.texts("omitted_options")),
         **_read_rollout(data),

@@ -194,6 +194,8 @@ def _plan_restart(node: Node, options: Options) -> PlannedNode:
     for finding in node.findings:
         if finding.stops:  # so it is not known that the node needs no restart
             return plan_entry(node, options, REFUSED, finding.message)
+    if options.restart_all:  # a new name would be among its reasons
+        return plan_entry(node, options, NOTHING, f"It was already restarted for {options.restart_all}")
     return plan_entry(node, options, NOTHING, "It needs no restart")
 
 

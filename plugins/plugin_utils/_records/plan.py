@@ -82,6 +82,7 @@ class PlannerOptions(TypedDict, total=False):
     skip_refused: str
     rollback_run: list[str]
     rollback_version: str
+    restart_all: str  # the name in fleet_restart_all
     rollback_command: str  # without its hosts; remedies begin with it
     omitted_options: list[str]  # those that the operator must add to that command
 

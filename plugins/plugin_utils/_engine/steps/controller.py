@@ -262,6 +262,8 @@ def _call_planner(fleet: Fleet, nodes: list[PlannerNode]) -> Planning:
         "skip_refused": settings["skip_refused"],
         "rollback_run": settings["rollback_run"],
     }
+    if fleet.direction == "restart":
+        options["restart_all"] = settings["restart_all"]
     if fleet.direction == "restart" and _restarts_balancers_and_servers(nodes):
         options["wave_limit"] = 1  # a member is drained through its load balancers, which must then be up
         options["wave_sizes"] = []

@@ -197,3 +197,11 @@ def test_the_downtime_of_a_restart_includes_its_hook(monkeypatch):
     restart.stop_for_hook(fleet)
     restart.start(fleet, lambda: "1.8.10")
     assert fleet.swap["downtime"] == 16.0
+
+
+@pytest.mark.parametrize(
+    ("name", "reason"), [("july", "It was already restarted for july"), ("", "It needs no restart")]
+)
+def test_the_plan_says_that_a_name_was_already_applied(name, reason):
+    plan = make_plan([node("a")], {"direction": "restart", "restart_all": name})
+    assert plan.nodes[0].reason == reason
