@@ -106,7 +106,7 @@ config-rollback:
   action: Remove them, and restart the service for a variable. Or accept the finding.
 config-unknown:
   severity: warning
-  meaning: The running version ignores some keys, so they are not carried over.
+  meaning: The running version ignores some keys, so an upgrade does not carry them over, and a restart does not apply them.
   action: Correct misspellings. Set keys of the new version after the upgrade.
 config-unreadable:
   severity: error

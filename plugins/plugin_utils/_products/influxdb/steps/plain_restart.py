@@ -13,12 +13,15 @@ import posixpath
 from collections.abc import Callable
 from functools import partial
 
-from .....module_utils._evidence import DATA_HIDDEN
+from .....module_utils._errors import error_in
+from .....module_utils._evidence import DATA_HIDDEN, not_checked
 from .....module_utils._release import number
+from .....module_utils._version_rules.influxdb import V1_CONFIG
 from ...._node import outage, restart
 from ...._node.checks import finding
 from ...._records import Facts, Finding
 from ...._steps.modules import NODE_SERVICE
+from ...._versions import release
 from .. import arguments
 from ..checks import check, elsewhere_findings
 from ..indexes import storage
@@ -50,6 +53,27 @@ def check_restart(db: InfluxDB) -> None:
     if node.get("shards"):
         health_findings += elsewhere_findings(node)
     check_server(db, health_findings, lambda: data.check_data(db))
+    if db.fleet.node.get("restart_reasons") and node["settings"] and not db.fleet.has_finding("restart-fails"):
+        db.fleet.findings += _ignored_key_findings(db)
+
+
+def _ignored_key_findings(db: InfluxDB) -> list[Finding]:
+    """Return a warning for the keys that the restart will not apply. A merge for the same version drops just those."""
+    path = db.node["config_path"]
+    version = db.node["version"]
+    if not V1_CONFIG.applies_to(release(version)):
+        return []
+    merged = db.host.attempt(
+        "influxdb_config", path=path, program=db.binary, packaged="", from_version=version, to_version=version
+    )
+    if merged.get("failed"):
+        return [not_checked(f"whether the server reads all keys of {path}", error_in(merged).problem)]
+    # A key with a release is one that an earlier version read. An upgrade has reported it, and may leave it in the file.
+    ignored = [setting["key"] for setting in merged["dropped"] if not setting["release"]]
+    if not ignored:
+        return []
+    message = f"{version} ignores these keys of {path}, so the restart does not apply them: {', '.join(ignored)}"
+    return [finding("config-unknown", "warning", message, "check them for misspellings")]
 
 
 def check_server(db: InfluxDB, health_findings: list[Finding], check_data: Callable[[], None]) -> None:

@@ -8,6 +8,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.restart import EDITED
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.config import merge
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.rollback import rollback_state
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.start import start_needs
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps import (
@@ -200,3 +201,25 @@ def test_a_restart_that_would_fail_names_the_configuration():
     plain_restart.check_next_start(db, check_data=lambda: None)
     [error] = findings_of(db, "restart-fails")
     assert NODE["config_path"] in error["message"]
+
+
+@pytest.mark.parametrize(
+    ("text", "named"),
+    [
+        ("[http]\nmax-conection-limit = 50\n", ["[http] max-conection-limit"]),
+        ("[http]\nmax-connection-limit = 50\n", []),
+        pytest.param("reporting-enabled = false\n", [], id="a key of Debian's build"),
+        pytest.param("[admin]\nenabled = false\n", [], id="a key that an upgrade has left"),
+    ],
+)
+def test_a_restart_names_the_keys_that_the_server_ignores(text, named, monkeypatch):
+    def config(arguments):
+        versions = (arguments["from_version"], arguments["to_version"])
+        return {"dropped": merge(text, "reporting-enabled = false\n", arguments["packaged"], *versions).dropped}
+
+    for name in ("check", "membership_findings", "check_server"):
+        monkeypatch.setattr(plain_restart, name, lambda *_args: [])
+    db, _modules = node({"influxdb_config": config}, influxdb_node={**NODE, "version": "1.8.10", "shards": None})
+    db.fleet.node = {"restart_reasons": ["Changed since the start"]}
+    plain_restart.check_restart(db)
+    assert [warning["message"].rpartition(": ")[2] for warning in findings_of(db, "config-unknown")] == named
