@@ -288,6 +288,7 @@ def shared(node):
     node.write("state/stage/my-couch.deb.json", {"name": "my-couch"})
     before = {"package": {"name": "my-couch"}, "folders": [{"path": node.path("couch")}]}
     node.write("state/backup/" + COUCH_CHANGE + "/swap/before.json", before)
+    node.write("state/backup/" + COUCH_CHANGE + "/swap/started", {"started": True})
     return node
 
 
