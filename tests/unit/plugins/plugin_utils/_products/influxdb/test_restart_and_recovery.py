@@ -213,9 +213,11 @@ def test_a_restart_that_would_fail_names_the_configuration():
     ],
 )
 def test_a_restart_names_the_keys_that_the_server_ignores(text, named, monkeypatch):
+    defaults = 'reporting-enabled = false\nbind-address = ":8088"\n[http]\nbind-address = ":8086"\n'
+
     def config(arguments):
         versions = (arguments["from_version"], arguments["to_version"])
-        return {"dropped": merge(text, "reporting-enabled = false\n", arguments["packaged"], *versions).dropped}
+        return {"dropped": merge(text, defaults, arguments["packaged"], *versions).dropped}
 
     for name in ("check", "membership_findings", "check_server"):
         monkeypatch.setattr(plain_restart, name, lambda *_args: [])
