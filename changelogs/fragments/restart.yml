@@ -8,3 +8,6 @@ minor_changes:
 bugfixes:
   - A build of the installed version for a later release of the distribution, such as ``3.5.2~bookworm`` after ``3.5.2~bullseye``,
     is now installed as an upgrade.
+  - A failed command in a hook shows its exit code and the last line of its error output.
+  - The playbook ``status`` no longer lists your own systemd drop-ins whose names begin with ``dbfleet-``.
+  - The next steps in the report's files now point to what was not checked or not backfilled, as the console does.
