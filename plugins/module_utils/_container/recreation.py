@@ -215,8 +215,7 @@ def _differences(definition, model, copies):
     edited = [
         path
         for path, text in sorted(texts.items())
-        if text != procfs.read_text(copies + os.path.realpath(path))
-        and not own_files.is_own(path)
+        if text != procfs.read_text(copies + os.path.realpath(path)) and not own_files.is_own(path)
     ]
     if not edited:
         return []
