@@ -59,8 +59,10 @@ certificate-unchecked:
   action: Install `openssl`. If you accept the finding, an expired certificate stays in place.
 change-bypassed:
   severity: warning
-  meaning: A newer version than the last run left was installed from outside.
-  action: Check the data, and run the upgrade with that version as the target, which records it.
+  meaning: A newer version than the last run left was installed from outside. It is an error in a rollback, which cannot undo that.
+  action: >-
+    Check the data, and run the upgrade with that version as the target, which records it.
+    Or [downgrade](../rollback.md#downgrading-an-upgrade-from-outside) with `fleet_rollback_version` and `fleet_rollback_package`.
 change-undone:
   severity: error
   meaning: An older version than the last run left was installed from outside. A warning if it serves, or if this run resolves it.
@@ -534,8 +536,8 @@ rollback-removed:
   action: Downgrade with `fleet_rollback_version` and `fleet_rollback_package`, return to a full backup with the `restore` playbook, or restore your own.
 rollback-version:
   severity: error
-  meaning: Undoing the node's last upgrade does not lead to `fleet_rollback_version`.
-  action: Roll back one upgrade at a time, correct the version, or exclude the node. After an upgrade from outside, set `fleet_rollback_package`.
+  meaning: Undoing the node's last upgrade does not lead to `fleet_rollback_version`. Or an older `fleet_rollback_package` is set without that version.
+  action: Roll back one upgrade at a time, correct the version, or exclude the node. After an upgrade from outside, set both variables.
 rollouts-differ:
   severity: error
   meaning: The selected nodes would undo different rollouts, or a later upgrade has begun and changed none of them.

@@ -19,8 +19,9 @@ from ...module_utils._evidence import DATA_HIDDEN, not_checked
 from ...module_utils._host import restart_record
 from ...module_utils._release import canonical
 from ...module_utils._service.rule import UNOBSERVED
+from ...module_utils._swap.steps import STOP, WAIT_READY
 from .._records import Facts, Finding, Result
-from .._records.change import Verification
+from .._records.change import Swap, Verification
 from .._steps.modules import NODE_CONTAINER, NODE_INFO
 from .._versions import same
 from . import live_process, packages
@@ -131,11 +132,11 @@ def _requested_reasons(fleet: Fleet) -> list[str]:
     return reasons
 
 
-def add_start_problem(fleet: Fleet, problem: str) -> None:
+def add_start_problem(fleet: Fleet, problem: str, config: str) -> None:
     """Add the error for a test start that has failed. It also explains why the settings could not be compared."""
     if problem:
         others = [entry for entry in fleet.findings if entry["id"] != UNOBSERVED]
-        fleet.findings = [*others, _start_finding(problem)]
+        fleet.findings = [*others, _start_finding(problem, config)]
 
 
 def untested_start(cause: str) -> Finding:
@@ -143,14 +144,15 @@ def untested_start(cause: str) -> Finding:
     return not_checked("on a test server whether the server starts again", cause)
 
 
-def require_start(fleet: Fleet, problem: str) -> None:
+def require_start(fleet: Fleet, problem: str, config: str) -> None:
     """Fail if the test start directly before the stop has failed. In a large fleet, preflight was hours ago."""
     if problem:
-        require_no_blockers(fleet, [_start_finding(problem)])
+        require_no_blockers(fleet, [_start_finding(problem, config)])
 
 
-def _start_finding(problem: str) -> Finding:
-    message = f"The server would not start again with its configuration (tested without data): {problem}"
+def _start_finding(problem: str, config: str) -> Finding:
+    """Return the error of a test start. config: the path of the configuration's file or directory."""
+    message = f"The server would not start again with the configuration {config} (tested without data): {problem}"
     return finding("restart-fails", "error", message, "correct the configuration, and run again")
 
 
@@ -256,6 +258,18 @@ def _swap(fleet: Fleet, **options: Any) -> None:
     earlier = fleet.swap
     fleet.swap = earlier or {"outcome": "begun", "notes": []}  # also if the call fails
     fleet.swap = swaps(earlier, packages.run_swap(fleet, version=fleet.plan_node["from"], **options))
+    if earlier:
+        fleet.swap = {**fleet.swap, "downtime": _downtime_with_hook(fleet.swap)}
+
+
+def _downtime_with_hook(swap: Swap) -> float | None:
+    """Return the time from the first stop until the server responded. The hook ran between the two calls of node_swap."""
+    stops = [step for step in swap["steps"] if step["name"] == STOP]
+    responses = [step for step in swap["steps"] if step["name"] == WAIT_READY]
+    if not stops or not responses:
+        return None
+    responded = responses[-1]["started"] + responses[-1]["seconds"]
+    return float(round(responded - stops[0]["started"], 4))
 
 
 def with_accepted_loss(fleet: Fleet, comparison: Verification) -> Verification:

@@ -67,6 +67,7 @@ from .resolve import (
 from .review import refuse_excluded
 from .rollback import (
     plan_rollback,
+    refuse_outside_upgrades,
     refuse_partial_downgrades,
     refuse_split_clusters,
     refuse_without_backup,
@@ -112,9 +113,12 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
         planned = skip_rolled_back(planned, fleet, settings)
         planned, backup_errors = refuse_without_backup(planned, fleet)
         findings += backup_errors
+        undoes_latest = not settings.rollback_run and not settings.rollback_version
+        if undoes_latest:
+            planned, findings = refuse_outside_upgrades(planned, fleet, findings)
         planned, downgrade_errors = refuse_partial_downgrades(planned)
         findings += downgrade_errors
-        if not settings.rollback_run and not settings.rollback_version:
+        if undoes_latest:
             planned, rollout_errors = keep_to_one_rollout(planned, fleet, settings)
             findings += rollout_errors
 
@@ -190,6 +194,8 @@ def _plan_restart(node: Node, options: Options) -> PlannedNode:
     for finding in node.findings:
         if finding.stops:  # so it is not known that the node needs no restart
             return plan_entry(node, options, REFUSED, finding.message)
+    if options.restart_all:  # a new name would be among its reasons
+        return plan_entry(node, options, NOTHING, f"It was already restarted for {options.restart_all}")
     return plan_entry(node, options, NOTHING, "It needs no restart")
 
 

@@ -288,6 +288,7 @@ def shared(node):
     node.write("state/stage/my-couch.deb.json", {"name": "my-couch"})
     before = {"package": {"name": "my-couch"}, "folders": [{"path": node.path("couch")}]}
     node.write("state/backup/" + COUCH_CHANGE + "/swap/before.json", before)
+    node.write("state/backup/" + COUCH_CHANGE + "/swap/started", {"started": True})
     return node
 
 
@@ -332,3 +333,16 @@ def test_only_the_selected_product_blocks_a_cleanup(shared):
         shared.clean()
     assert summarize(shared.path("state"), [], "couchdb")["unfinished"] == []
     assert shared.clean(products=["couchdb"])["changed"]
+
+
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [
+        (BACKUP + "/downgrade.json", {"version": "1.8.10"}),
+        ("state/swap.json", {"id": CHANGE, "finished": True, "outcome": "restored"}),
+    ],
+)
+def test_no_rollback_is_lost_after_a_downgrade_or_a_rollback(node, name, content):
+    node.write(name, content)
+    result = node.clean()
+    assert (result["changed"], result["rollback_removed"]) == (True, [])

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import detection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.rollout import Rollout, State
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import downgrade
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import last_change, swap_id
@@ -19,7 +20,9 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant
     trial_findings,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.scope import InfluxDB
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps.detection import select_downgrade
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps.trial import note_missing_trial
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2.checks import lost_token_findings
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan import test_planner as planner
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
@@ -229,3 +232,59 @@ def test_the_old_erlang_must_connect_to_the_other_members(old_erts, expected):
     node = {"processes": [{"service": True, "exe": "/opt/couchdb/erts-14.2/bin/beam.smp"}]}
     package = {"files": [f"/opt/couchdb/erts-{old_erts}.3/bin/beam.smp"]}
     assert ids(erlang_gap.downgrade_findings(node, package, "3.2.2")) == expected
+
+
+@pytest.mark.parametrize(
+    ("left", "facts", "is_offered"),
+    [
+        (OLD, {}, True),
+        ("1.7.11", {}, False),
+        (OLD, {"fleet_runtime": {"reference": "influxdb:1.12.4"}}, False),
+        (OLD, {"fleet_node": {"version": NEW, "binary": "/opt/influxd"}}, False),
+    ],
+)
+def test_the_remedy_for_an_upgrade_from_outside_names_a_downgrade_that_is_supported(left, facts, is_offered):
+    record = {"backups": [], "changes": [{"id": f"influxdb-1.6.7-{left}", "phase": "applied"}]}
+    state = node_state({**NODE, "processes": [], "resume": None, "state": record}, ["influxdb"], NEW)
+    db = detected(scope=InfluxDB, fleet_state=state, fleet_downgrade_package={}, **facts)
+    select_downgrade(db, "influxdb")
+    offer = f"fleet_rollback_version={left} and its package as fleet_rollback_package"
+    assert (state["name"], db.fleet.state["remedy"].endswith(offer)) == ("bypassed", is_offered)
+
+
+@pytest.mark.parametrize(
+    ("state", "phase", "is_removed"),
+    [("consistent", "applied", True), ("bypassed", "applied", False), ("consistent", "undone", False)],
+)
+def test_cleanup_is_blamed_only_for_the_upgrade_that_installed_the_version(state, phase, is_removed, monkeypatch):
+    monkeypatch.setattr(detection, "read_note", lambda _result: {"changes": [CHANGE["id"]]})
+    record = {"state": {"changes": [{**CHANGE, "phase": phase}]}}
+    facts = {"fleet_role": "influxdb", "fleet_state": {"name": state}, "influxdb_node": record}
+    assert detection._rollback_removed(facts, NEW) == is_removed
+
+
+BYPASSED = planner.node("a", version=NEW, findings=[planner.found("change-bypassed", "warning")])
+
+
+def test_a_plain_rollback_is_refused_after_an_upgrade_from_outside():
+    plan = planner.plan(BYPASSED, direction="rollback")
+    assert (plan.verdict, planner.ids(plan)) == ("refused", [("a", "change-bypassed", "error")])
+
+
+@pytest.mark.parametrize("options", [{"direction": "recover"}, {"direction": "rollback", "rollback_run": ["r1"]}])
+def test_a_run_that_means_another_change_only_warns_of_it(options):
+    assert planner.ids(planner.plan(BYPASSED, **options)) == [("a", "change-bypassed", "warning")]
+
+
+def test_a_node_that_our_later_rollout_has_not_reached_only_gets_the_warning():
+    later = {"id": f"influxdb-{NEW}-1.13.0", "source": NEW, "target": "1.13.0"}
+    latest = {**later, "stands": True, "runs": ["r1"], "began": 1, "awaited": ""}
+    upgraded = planner.node("b", version="1.13.0", last=later, latest_upgrade=latest)
+    plan = planner.plan(BYPASSED, upgraded, direction="rollback")
+    assert [node.state for node in plan.nodes] == ["nothing", "upgrade"]
+
+
+def test_the_remedy_for_lost_tokens_names_the_file_and_the_tokens_to_delete():
+    [blocker] = lost_token_findings({"lost": ["telegraf"]}, "2.7.12", "/etc/influxdb/config.toml")
+    assert "use-hashed-tokens to false in /etc/influxdb/config.toml," in blocker["remedy"]
+    assert "delete the old tokens" in blocker["remedy"]

@@ -8,10 +8,12 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.restart import EDITED
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.config import merge
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.rollback import rollback_state
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.start import start_needs
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps import (
     catch_up,
+    plain_restart,
     preflight,
     rehearse,
     restart,
@@ -191,3 +193,35 @@ def test_a_rehearsal_says_that_it_could_not_read_the_request_log():
     db, _modules = node({"node_service": {"failed": True, "msg": "No log"}})
     [gap] = rehearse._find_request_log(db)
     assert gap["message"] == "Could not check the syntax of every client's queries: No log."
+
+
+def test_a_restart_that_would_fail_names_the_configuration():
+    db, _modules = node({"influxdb_rehearsal": {"problem": "cannot load TOML value of type string"}})
+    db.fleet.restart = {"is_unfinished": False}
+    plain_restart.check_next_start(db, check_data=lambda: None)
+    [error] = findings_of(db, "restart-fails")
+    assert NODE["config_path"] in error["message"]
+
+
+@pytest.mark.parametrize(
+    ("text", "named"),
+    [
+        ("[http]\nmax-conection-limit = 50\n", ["[http] max-conection-limit"]),
+        ("[http]\nmax-connection-limit = 50\n", []),
+        pytest.param("reporting-enabled = false\n", [], id="a key of Debian's build"),
+        pytest.param("[admin]\nenabled = false\n", [], id="a key that an upgrade has left"),
+    ],
+)
+def test_a_restart_names_the_keys_that_the_server_ignores(text, named, monkeypatch):
+    defaults = 'reporting-enabled = false\nbind-address = ":8088"\n[http]\nbind-address = ":8086"\n'
+
+    def config(arguments):
+        versions = (arguments["from_version"], arguments["to_version"])
+        return {"dropped": merge(text, defaults, arguments["packaged"], *versions).dropped}
+
+    for name in ("check", "membership_findings", "check_server"):
+        monkeypatch.setattr(plain_restart, name, lambda *_args: [])
+    db, _modules = node({"influxdb_config": config}, influxdb_node={**NODE, "version": "1.8.10", "shards": None})
+    db.fleet.node = {"restart_reasons": ["Changed since the start"]}
+    plain_restart.check_restart(db)
+    assert [warning["message"].rpartition(": ")[2] for warning in findings_of(db, "config-unknown")] == named
