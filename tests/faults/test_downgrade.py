@@ -94,7 +94,8 @@ def test_influxdb_1(fleet):
 
     before = one.effects(NODE)
     assert set(one.run("--check", **downgrade).planned()) == {"influx1", "influx2"}
-    without_version = one.run(*only_first, **{**downgrade, "fleet_rollback_version": ""})
+    old_package = downgrade["fleet_rollback_package"]
+    without_version = one.run(*only_first, playbook="rollback", fleet_rollback_package=old_package)
     assert without_version.is_stopped_by("rollback-version"), without_version.text
     assert one.effects(NODE) == before
 
