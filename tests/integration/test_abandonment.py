@@ -36,7 +36,7 @@ SHARES = (0, 0.05, 0.1, 0.2, 0.35, 0.5, 0.75)
 PANEL = {"database": telegraf.DATABASE, "query": "SELECT max(*) FROM /^m[0-3]$/ WHERE time > now() - 1h GROUP BY *"}
 SHARED_KINDS = {"metadata", "names", "series", "values", "counts"}
 KINDS_OF_V1 = SHARED_KINDS | {"syntax", "statistics", "plan", "backfill", "definition", "values by pattern"}
-KINDS_OF_V2 = SHARED_KINDS | {"status", "objects", "flux", "script", "resumed run"}
+KINDS_OF_V2 = SHARED_KINDS | {"status", "objects", "flux", "script", "resumed run", "task"}
 KIND_OF_TSI1 = "blocks"
 TASK = 'option task = {name: "t", every: 1h} from(bucket: "telegraf/autogen") |> range(start: -1h) |> limit(n: 1)'
 
@@ -139,6 +139,7 @@ def send_other_requests_of_v2(checks):
     [task] = api.tasks()
     api.script(task)
     api.start_run(task, int(time.time()))
+    api.create(task.organization, TASK, "")
 
 
 @pytest.mark.parametrize(
