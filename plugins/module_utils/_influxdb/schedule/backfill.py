@@ -48,6 +48,7 @@ ROUNDING = 1e-12
 # The outcome of a run is one of these two, or the reason for listing it.
 BACKFILLED = "backfilled"
 NOT_MISSING = ""
+
 READS_LISTED = "it may read the output of a run that was not backfilled"
 
 
@@ -284,9 +285,8 @@ def _list_readers(outcomes):
     pending = list(understood)
     while pending:
         source = pending.pop()
-        holes = [
-            source.time_range(moment) for moment in sorted(outcomes[source]) if is_listed(outcomes[source][moment])
-        ]
+        listed = [moment for moment, outcome in outcomes[source].items() if is_listed(outcome)]
+        holes = [source.time_range(moment) for moment in sorted(listed)]
         for job in understood:
             if job is source or not may_overlap(job.sources, source.targets):
                 continue

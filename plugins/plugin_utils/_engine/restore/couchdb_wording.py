@@ -114,7 +114,7 @@ def done(result: Result) -> list[str]:
 
 
 def problems(result: Result, has_sequences: bool, how_to_repeat: str) -> list[str]:
-    """Return a step for each thing that a resync could not do. how_to_repeat: the restore; it is "" for an undo."""
+    """Return a step for each thing that a resync could not do. how_to_repeat is "" for an undo."""
     steps = []
     if failing := [job for job in result["job_problems"] if not job["is_done"] or job["write_failures"]]:
         jobs = [f"{job['name']} {job['problem']}" for job in failing]

@@ -64,7 +64,8 @@ def translate(entries: Sequence[Facts], buckets: Mapping[str, str]) -> Translati
     while ready := [name for name in candidates if name not in waits and inputs[name] <= waits.keys()]:
         for name in ready:
             candidate = candidates[name]
-            waits[name] = max((waits[source] + _wait_for(definitions[source]) for source in inputs[name]), default=0)
+            ends = [waits[source] + _wait_for(definitions[source]) for source in inputs[name]]
+            waits[name] = max(ends, default=0)
             has_unique_name = name_counts[candidate.entry["name"]] == 1
             try:
                 tasks.append(_task(candidate, has_unique_name, inputs[name], waits[name], depth))
