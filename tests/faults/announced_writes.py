@@ -82,6 +82,7 @@ WRITES = {
     phrase("_replicator documents"): r"^(PUT|DELETE) [^/]+/_replicator/dbfleet ",
     phrase("Creates databases"): r"^PUT \S+\?q=\d",
     phrase("limits and _local documents"): r"^PUT \S+/(_revs_limit|_purged_infos_limit|_local/)",
+    phrase("a finish marker"): r'^POST \S+/_bulk_docs\S* \{"docs": \[\{"_id": "_local/dbfleet-migration-finished",',
     phrase("compacts _replicator"): r"^POST [^/]+/_replicator/_compact",
 }
 """By the words in a plan, the writes that they announce."""

@@ -122,7 +122,7 @@ def couchdb_cluster(fleet, _request):
 def couchdb_migration(_fleet, request):
     one = request.getfixturevalue("move")
     yield [one]
-    yield one.run(**new_cluster.OFF, **new_cluster.FINISH), ["_replicator documents"]
+    yield one.run(**new_cluster.OFF, **new_cluster.FINISH), ["_replicator documents", "a finish marker"]
 
 
 def cloudant_local(_fleet, request):
