@@ -59,8 +59,8 @@ class Load:
     balancer: Couch
     database: str = field(default_factory=lambda: f"load-{time.time_ns()}")
     writers: int = 2
-    interval: float = 0.1
-    """Seconds between two requests of a client."""
+    interval: float = 0.25
+    """Seconds for which a writer pauses after each write. With much less, a cluster takes the CPU from the playbook."""
     hurries: Callable[[], bool] = bool
     """While this is true, the writers do not pause."""
     acknowledged: dict[str, Write] = field(default_factory=dict)
