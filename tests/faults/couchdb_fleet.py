@@ -63,7 +63,8 @@ class Cluster(Fleet):
 
     def load(self, port: int = PORT) -> Load:
         inventory = yaml.safe_load(self.inventory.read_text(encoding="utf-8"))
-        return Load(Couch(inventory["cloudant_lb"]["hosts"]["lb1"]["ansible_host"], ADMIN, port))
+        balancer = inventory["cloudant_lb"]["hosts"]["lb1"]["ansible_host"]
+        return Load(Couch(balancer, ADMIN, port), interval=0.5)  # a write costs each member about 20 ms of CPU
 
     def set(self, node: str, section: str, key: str, value: str) -> None:
         self.couch(node).put("_node", "_local", "_config", section, key, body=value)
