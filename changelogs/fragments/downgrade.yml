@@ -9,6 +9,4 @@ breaking_changes:
     or if ``fleet_rollback_package`` is older than a node that the collection has not upgraded (``rollback-version``).
     Downgrade that node, or exclude it.
 bugfixes:
-  - A rollback reported nothing to undo, and left the node unverified, if an undone upgrade's version had been installed from outside,
-    recorded, and then downgraded from outside.
   - The playbook ``cleanup`` no longer says that it ends the rollback of an upgrade that is already undone.

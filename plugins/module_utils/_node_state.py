@@ -174,13 +174,9 @@ def _version_left_by_last_run(changes):
 
 def _change_that_installed(version, changes):
     # type: (str, list[Change]) -> t.Optional[Change]
-    """Return the latest change that has a version as its target, and stands.
-
-    An undone change stands again once that version was installed from outside and adopted: its backup is still there.
-    """
+    """Return the latest applied change that has a version as its target."""
     for change in reversed(changes):
-        stands = change["phase"] == APPLIED or change.get("adopted") == version
-        if stands and change["target"] == version:
+        if change["phase"] == APPLIED and change["target"] == version:
             return change
     return None
 

@@ -117,14 +117,6 @@ def test_a_manual_rollback_that_ours_cannot_finish_can_be_adopted(version, chang
     assert state(version, version, dict(change, adopted=version)).name == "consistent"
 
 
-def test_an_undone_upgrade_whose_version_was_adopted_later_can_be_rolled_back_again():
-    change = dict(applied(CHANGE), phase="undone", adopted=NEW)
-    found = state(OLD, OLD, change)
-    assert (found.name, found.undo) == ("downgraded", {"id": CHANGE, "source": OLD, "target": NEW})
-    assert state(OLD, OLD, change, backups=[]).undo is None
-    assert state(OLD, OLD, dict(change, adopted=NEWER)).undo is None
-
-
 def test_the_data_of_1_x_under_an_empty_2_x():
     found = state(OLD, OLD, wrote=("1.x", "/srv/data"))
     assert found.name == "stranded" and "intact in /srv/data" in found.message
