@@ -47,6 +47,11 @@ class Model:
     drift: Drift | None = None
     adopted: set[str] = field(default_factory=set)
     """The versions of the path that only another owner has led to. They have no rollback."""
+    reinstalled: set[str] = field(default_factory=set)
+    """The versions of the path that another owner has installed again after their rollback.
+
+    Their backup still serves a rollback, but status does not offer that as the remedy for a downgrade.
+    """
     backups: dict[str, str] = field(default_factory=dict)
     """The source of each upgrade since the last cleanup, by target. A rollback keeps the backup."""
     has_record: set[bool] = field(default_factory=lambda: {False})
@@ -90,15 +95,18 @@ class Model:
         while self.path[-1] not in versions.values():
             self.path.pop()
         self.adopted &= set(self.path)
+        self.reinstalled &= set(self.path)
 
     def adopt(self, version: str) -> None:
         """Continue the path from a version that another owner installed."""
         if version not in self.path and version in self.backups:
             self.adopt(self.backups[version])
+            self.reinstalled.add(version)
         elif version not in self.path:
             self.adopted.add(version)
         self.path = [*(one for one in self.path if release(one) < release(version)), version]
         self.adopted &= set(self.path)
+        self.reinstalled &= set(self.path)
 
     def states(self) -> set[str]:
         """Return the states of docs/status.md that the nodes may be in."""
@@ -119,7 +127,8 @@ class Model:
         """Return the remedies that the manual offers for the drift."""
         drift = self.drift
         has_taken_over = drift.is_readable and drift.installed in self.versions.values()
-        can_undo = drift.is_older and self.previous and release(self.previous) <= release(drift.installed)
+        has_rollback = self.previous and drift.former not in self.reinstalled
+        can_undo = drift.is_older and has_rollback and release(self.previous) <= release(drift.installed)
         offered = {
             "rollback": can_undo,
             "upgrade": drift.is_older and has_taken_over,

@@ -117,6 +117,11 @@ def test_a_manual_rollback_that_ours_cannot_finish_can_be_adopted(version, chang
     assert state(version, version, dict(change, adopted=version)).name == "consistent"
 
 
+def test_the_backup_of_an_undone_upgrade_is_no_remedy_for_a_later_downgrade():
+    found = state(OLD, OLD, dict(applied(CHANGE), phase="undone", adopted=NEW))
+    assert (found.name, found.undo) == ("downgraded", None) and "to keep " + OLD in found.remedy
+
+
 def test_the_data_of_1_x_under_an_empty_2_x():
     found = state(OLD, OLD, wrote=("1.x", "/srv/data"))
     assert found.name == "stranded" and "intact in /srv/data" in found.message
