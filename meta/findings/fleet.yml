@@ -65,10 +65,12 @@ change-bypassed:
     Or [downgrade](../rollback.md#downgrading-an-upgrade-from-outside) with `fleet_rollback_version` and `fleet_rollback_package`.
 change-undone:
   severity: error
-  meaning: An older version than the last run left was installed from outside. A warning if it serves, or if this run resolves it.
+  meaning: >-
+    An older version than the last run left was installed from outside. A warning if this run resolves it.
+    If that version serves, it is an error only in a rollback that has no backup to verify it with.
   action: >-
     Roll back; or correct whatever manages the host, and install the newer version again. If the rollback restores earlier data or metadata, as
-    to InfluxDB 0.11, install the newer version first.
+    to InfluxDB 0.11, install the newer version first. To keep a version that cannot be rolled back, run the upgrade with it as the target.
 cleanup-unchecked:
   severity: blocker
   meaning: A [cleanup](../cleanup.md) could not check whether the upgraded server rejects clients, for example because the inventory's credentials are wrong.

@@ -67,6 +67,7 @@ from .resolve import (
 from .review import refuse_excluded
 from .rollback import (
     plan_rollback,
+    refuse_outside_downgrades,
     refuse_outside_upgrades,
     refuse_partial_downgrades,
     refuse_split_clusters,
@@ -116,6 +117,8 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
         undoes_latest = not settings.rollback_run and not settings.rollback_version
         if undoes_latest:
             planned, findings = refuse_outside_upgrades(planned, fleet, findings)
+        if not settings.rollback_run:
+            planned, findings = refuse_outside_downgrades(planned, findings)
         planned, downgrade_errors = refuse_partial_downgrades(planned)
         findings += downgrade_errors
         if undoes_latest:

@@ -182,11 +182,28 @@ def refuse_outside_upgrades(
             continue
         if not _runs_target(node, targets) and not _missed_later_upgrade(node, nodes):
             names.add(node.name)
+    return _refuse_state("bypassed", names, planned, findings)
 
+
+def refuse_outside_downgrades(
+    planned: Sequence[PlannedNode], findings: Sequence[Finding]
+) -> tuple[list[PlannedNode], list[Finding]]:
+    """Refuse the nodes that the rollback would leave on an older version from outside, which nothing has verified.
+
+    Return all entries, and all findings. The warning about such a version has become an error.
+    """
+    names = {entry.name for entry in planned if entry.state == NOTHING}
+    return _refuse_state("downgraded", names, planned, findings)
+
+
+def _refuse_state(
+    state: str, names: Collection[str], planned: Sequence[PlannedNode], findings: Sequence[Finding]
+) -> tuple[list[PlannedNode], list[Finding]]:
+    """Refuse those of the named nodes that are in a state. Return all entries, and all findings."""
     errors = []
     others = []
     for finding in findings:
-        if finding.id == FINDINGS["bypassed"] and finding.node in names:
+        if finding.id == FINDINGS[state] and finding.node in names:
             errors.append(replace(finding, severity="error", accepted=False))
         else:
             others.append(finding)

@@ -284,6 +284,27 @@ def test_a_node_that_our_later_rollout_has_not_reached_only_gets_the_warning():
     assert [node.state for node in plan.nodes] == ["nothing", "upgrade"]
 
 
+DOWNGRADED = planner.node("a", version=OLD, findings=[planner.found("change-undone", "warning")])
+
+
+@pytest.mark.parametrize("options", [{}, {"rollback_version": OLD}])
+@pytest.mark.parametrize("is_rolled_back", [False, True])
+def test_a_rollback_that_cannot_verify_a_downgrade_from_outside_is_refused(options, is_rolled_back):
+    plan = planner.plan({**DOWNGRADED, "rolled_back": is_rolled_back}, direction="rollback", **options)
+    assert (plan.verdict, planner.ids(plan)) == ("refused", [("a", "change-undone", "error")])
+
+
+def test_a_rollback_that_finishes_a_downgrade_from_outside_only_warns_of_it():
+    change = {"id": f"influxdb-{OLD}-{NEW}", "source": OLD, "target": NEW}
+    plan = planner.plan({**DOWNGRADED, "version": NEW, "last": change}, direction="rollback")
+    assert (plan.nodes[0].state, planner.ids(plan)) == ("upgrade", [("a", "change-undone", "warning")])
+
+
+@pytest.mark.parametrize("options", [{"direction": "recover"}, {"direction": "rollback", "rollback_run": ["r1"]}])
+def test_a_run_that_means_another_change_only_warns_of_a_downgrade(options):
+    assert planner.ids(planner.plan(DOWNGRADED, **options)) == [("a", "change-undone", "warning")]
+
+
 def test_the_remedy_for_lost_tokens_names_the_file_and_the_tokens_to_delete():
     [blocker] = lost_token_findings({"lost": ["telegraf"]}, "2.7.12", "/etc/influxdb/config.toml")
     assert "use-hashed-tokens to false in /etc/influxdb/config.toml," in blocker["remedy"]
