@@ -15,6 +15,8 @@ from histories.host import Host
 from influxdb2_fleet import NODE, V1, needs_real_servers, start, target, verified
 from runs import FindingId, phrase
 
+from dbfleet_lab.clients import influxdb2_api as api
+from dbfleet_lab.datasets import influxdb2_fixture
 from dbfleet_lab.packaging import influxdb2_packages, vendor_packages
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
 from dbfleet_lab.shell import wait_until
@@ -167,6 +169,29 @@ def test_one_run_finishes_what_a_system_update_began(fleet):
     handback = run.nodes[NODE]["handback"]
     assert handback["package"] == "influxdb2" and handback["version"].startswith(NEW)
     status(one, "consistent")
+
+    # The backup of the undone upgrade is older than this bucket.
+    api.create_policy(one.client(), influxdb2_fixture.set_up(one.client()), "later", "autogen")
+    metadata = api.metadata(one.client())
+    with one.load():
+        verified(one.roll_back())
+    one.require(OLD)
+    assert api.metadata(one.client()) == metadata
+
+
+def test_a_rollback_fails_until_a_downgrade_that_it_cannot_verify_is_recorded(fleet):
+    one = fleet("--data", "none", fleet_hosts="influxdb")
+    assert [one.run(playbook=playbook).code for playbook in ("influxdb", "cleanup")] == [0, 0]
+    install(one, "1.3.9")
+    one.sh(
+        NODE, "systemctl restart influxdb; curl -sf --retry 30 --retry-delay 1 --retry-connrefused localhost:8086/ping"
+    )
+    refused(one.run(playbook="rollback"), "change-undone")
+
+    adoption = one.run(**target("1.3.9", "influxdb_1.3.9_amd64.deb"))
+    assert (adoption.code, adoption.statuses()) == (0, {NODE: "nothing"}), adoption.text
+    rollback = one.run(playbook="rollback")
+    assert (rollback.code, rollback.statuses()) == (0, {NODE: "nothing"}), rollback.text
 
 
 @pytest.mark.parametrize(("source", "installed"), [(V1, [OLD]), (OLD, [NEW, OLD])])
