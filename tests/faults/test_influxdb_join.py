@@ -200,12 +200,17 @@ def test_killed_runs_resume_in_both_directions(fleet: Callable[..., Any]) -> Non
     assert server.state().split() == ["active", "enabled"]
 
 
-def test_the_join_runs_again_after_writes_deletions_and_a_cleanup(fleet: Callable[..., Any]) -> None:
+def test_later_writes_block_the_rollback_and_a_repeated_join_keeps_them(fleet: Callable[..., Any]) -> None:
     server = simulated(fleet, "debian12")
     prepare(server)
     add_names(server)
     verified(server.move())
     host = Influx(server.address("old1"))
+    host.write("metrics", "autogen", ["orders value=1"])
+    refused = server.move(playbook="rollback").wait()
+    assert refused.is_stopped_by("writes-since-join"), refused.text
+    assert " 1 value " in refused.message("writes-since-join")
+
     host.query("DROP DATABASE metrics")
     host.query("CREATE DATABASE newer")
     host.write("newer", "autogen", ["orders value=1"])
@@ -233,14 +238,3 @@ def test_a_server_does_not_join_during_a_rebalance(fleet: Callable[..., Any]) ->
     assert rebalance.wait().code == 0, rebalance.text
     later = server.move("--check").wait()
     assert (later.code, later.findings("peer-unhealthy")) == (0, []), later.text
-
-
-def test_a_rollback_without_the_newer_points_needs_a_decision(fleet: Callable[..., Any]) -> None:
-    server = simulated(fleet, "debian12")
-    prepare(server)
-    add_names(server)
-    verified(server.move())
-    Influx(server.address("old1")).write("metrics", "autogen", ["orders value=1"])
-    refused = server.move(playbook="rollback").wait()
-    assert refused.is_stopped_by("writes-since-join"), refused.text
-    assert " 1 value " in refused.message("writes-since-join")
