@@ -32,7 +32,7 @@ ERROR_LIMIT = 4096
 # The server's errors
 SAME_SECRET = "token expiration required"
 OTHER_SECRET = "signature is invalid"
-NO_SECRET = "bearer auth disabled"
+NO_SECRET = "bearer auth disabl"  # 1.7 misspells it as "disabld"
 
 
 def differences(probe, configured, timeout):

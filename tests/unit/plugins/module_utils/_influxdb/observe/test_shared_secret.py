@@ -24,6 +24,7 @@ def differences(monkeypatch, secret, error):
         ("hush", "token expiration required", False),
         ("hush", "signature is invalid", True),
         ("hush", "bearer auth disabled", True),
+        ("hush", "bearer auth disabld", True),
         ("", "bearer auth disabled", False),
         ("", "signature is invalid", True),
     ],
