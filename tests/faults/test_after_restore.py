@@ -105,6 +105,6 @@ def test_couchdb(fleet):
     run = one.run(**accepting("access-users"), cloudant_db_admin_password=NEW_PASSWORD)
     assert run.code == 0, run.text
     assert 'admin "leaked"' in blockers(run)["access-users"]
-    assert phrase("does not accept") in blockers(run)["credentials"]
+    assert phrase("will not accept the inventory") in blockers(run)["credentials"]
     assert not run.exposed(NEW_PASSWORD)
     assert one.sh("db1", session) == "401"
