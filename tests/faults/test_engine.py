@@ -168,7 +168,7 @@ def test_the_callback_prints_a_failure_once(tmp_path, monkeypatch, failing):
     [
         ({"fleet_soak_time": "soon"}, "fleet_soak_time is"),
         ({"fleet_package": "absent.deb"}, "absent.deb"),
-        ({"fleet_target_version": "1.2.4"}, phrase("downgrades are not supported")),
+        ({"fleet_target_version": "1.2.4"}, phrase("an upgrade never downgrades")),
     ],
 )
 def test_the_default_callback_prints_a_refusal_once(tmp_path, settings, error):
