@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from . import advice, clients, not_checked, scheduled_work, status, stopped_queries
+from . import advice, clients, not_checked, release_notes, scheduled_work, status, stopped_queries
 from .records import Advice, NodeReport, Report
 
 
@@ -37,7 +37,7 @@ def _leftovers(report: Report) -> list[str]:
         labels.append(f'"{clients.TITLE}"')
     if any(node["scheduled_work"] and node["scheduled_work"]["missed"] for node in report["nodes"]):
         labels.append(f'"{scheduled_work.MISSED}"')
-    if _has_lasting_gaps(report):
+    if _has_lasting_gaps(release_notes.removed_from(report)):  # no page shows those under this title
         labels.append(f'"{not_checked.TITLE}"')
     return labels
 

@@ -4,6 +4,7 @@
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import release_note
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import page
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.markdown import markdown
@@ -145,3 +146,11 @@ def test_every_format_points_to_what_was_not_checked(render):
     restart = model.plan(model.row("a"), direction="restart")
     text = render(build(model.RUN, restart, [model.done("a", findings=[GAP])]))
     assert ("Look into what is marked" in text, "Nothing." in text) == (True, False)
+
+
+@pytest.mark.parametrize("render", [ending, page, markdown])
+def test_no_format_points_to_gaps_that_are_only_release_notes(render):
+    note = release_note("clients-unknown", "1.12.4 drops long strings", "")
+    report = build(model.RUN, model.plan(model.row("a")), [model.done("a", findings=[note])])
+    assert report["not_checked"]
+    assert "Look into what is marked" not in render(report)
