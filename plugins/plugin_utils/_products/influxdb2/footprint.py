@@ -30,8 +30,8 @@ CARRIES_BACK = (
 )
 RETIRES_V2 = "Moves the files of 2.x to PATH.dbfleet-newer-N, and removes its configuration and the directory node.json"
 HASHES_TOKENS = (
-    "Replaces the stored API tokens with hashes. They keep working, but the API and the web interface no longer show them."
-    " Save those that you need before the upgrade, or set use-hashed-tokens to false"
+    "Hashes the API tokens. They keep working, but nothing can show them."
+    " Save them first, or set use-hashed-tokens to false"
 )
 
 
@@ -109,7 +109,7 @@ def _backfill_on_1x(facts: Facts) -> Iterator[str]:
 
 def _backfill_of_tasks(facts: Facts) -> Iterator[str]:
     if is_enabled(facts, "influxdb_catch_up"):
-        yield "Backfills values that tasks miss in the downtime, and restarts the runs that the stop cancels (influxdb_catch_up)"
+        yield "Backfills values that tasks miss, and restarts their canceled runs (influxdb_catch_up)"
 
 
 def _verification(facts: Facts) -> Iterator[str]:
