@@ -80,4 +80,6 @@ def test_a_healthy_couchdb_prints_little(fleet, monkeypatch):
     assert run.code == 0, run.text
 
     assert words(run, "db1") <= 250, run.text
-    assert {finding["severity"] for finding in run.nodes["db1"]["findings"]} == {"info"}, run.text
+    [warning] = [finding for finding in run.nodes["db1"]["findings"] if finding["severity"] != "info"]
+    assert (warning["severity"], warning["message"].count("->")) == ("warning", 1), run.text
+    assert "[chttpd_auth_lockout] mode" in warning["message"]  # 3.4 brings it to every server
