@@ -38,7 +38,7 @@ def is_locked(one: Cluster) -> bool:
     return "locked" in one.sh("db1", REQUEST.replace("former", ADMIN[1]))
 
 
-@needs(FIRST, LAST)
+@needs(LAST)
 @pytest.mark.parametrize("nodes", [1, 3], ids=["single", "cluster"])
 def test_a_new_version_that_locks_is_rolled_back(fleet: Start, nodes: int) -> None:
     one = start(fleet, FIRST, nodes)

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A CouchDB node is the same service after an upgrade and after a rollback: settings, logins and listeners.
 
-The tests across 3.4 need Apache's packages of 3.3.1, 3.4.3 and 3.5.2 in DBFLEET_LAB_PACKAGES.
+The tests across 3.4 need Apache's packages of 3.4.3 and 3.5.2 in DBFLEET_LAB_PACKAGES.
 """
 
 from __future__ import annotations
@@ -26,22 +26,12 @@ from couchdb_fleet import MAINTENANCE, NEW, OK, OLD, Cluster, Start, Watch, is_w
 from runs import FindingId, phrase
 from swaps import SwapStep, kill_run_and_swap, swap
 from triggers import kill_at, step
-from vendor_versions import FIRST, LAST, MIDDLE
+from vendor_versions import FIRST, LAST, MIDDLE, needs
 
 from dbfleet_lab.clients.couch_load import FAILED
 from dbfleet_lab.clients.couchdb_api import Couch
 from dbfleet_lab.datasets.couch_fixture import ADMIN
-from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.shell import wait_until
-
-needs_vendor = pytest.mark.skipif(
-    not {FIRST, MIDDLE, LAST} <= set(vendor_packages.versions("couchdb")),
-    reason="needs Apache's packages in DBFLEET_LAB_PACKAGES",
-)
-needs_first_and_last = pytest.mark.skipif(
-    not {FIRST, LAST} <= set(vendor_packages.versions("couchdb")),
-    reason="needs Apache's packages in DBFLEET_LAB_PACKAGES",
-)
 
 
 def settings(one: Cluster) -> dict[str, dict[str, str]]:
@@ -176,7 +166,7 @@ def test_a_setting_that_became_an_administrator_is_named_on_a_node_with_nothing_
     assert run.message("administrator-stray").endswith(": timeout") and "administrator-stray" in run.console
 
 
-@needs_vendor
+@needs(MIDDLE, LAST)
 def test_settings_and_logins_survive_two_upgrades_and_two_rollbacks(fleet: Start) -> None:
     one = start(fleet, FIRST)
     restart(one, "printf '[admins]\\nfirst = pw-first\\n' > local.d/10-admins.ini; chown couchdb local.d/*")
@@ -206,7 +196,7 @@ def token() -> str:
     return (signed + b"." + base64.urlsafe_b64encode(hmac.digest(b"key", signed, "sha256")).rstrip(b"=")).decode()
 
 
-@needs_vendor
+@needs(LAST)
 def test_the_plan_names_what_would_break_in_both_directions(fleet: Start) -> None:
     one = start(fleet, FIRST)
     second_address = f"printf '[prometheus]\\nbind_address = 127.0.0.1\\n' >> {ETC}/local.ini"
@@ -236,7 +226,7 @@ def test_the_plan_names_what_would_break_in_both_directions(fleet: Start) -> Non
     assert refused.message("settings-unsupported").endswith(": [chttpd_auth] pbkdf2_prf")
 
 
-@needs_vendor
+@needs(LAST)
 def test_users_log_in_on_every_node_of_a_mixed_cluster(fleet: Start) -> None:
     three = start(fleet, FIRST, nodes=3)
     with three.load() as load:
@@ -249,7 +239,7 @@ def test_users_log_in_on_every_node_of_a_mixed_cluster(fleet: Start) -> None:
     noticed_nothing(load, three.couches())
 
 
-@needs_vendor
+@needs(MIDDLE, LAST)
 def test_what_only_the_newer_version_can_do(fleet: Start) -> None:
     one = start(fleet, MIDDLE)
     passed(one, upgrade(one, LAST), LAST)
@@ -274,7 +264,7 @@ def test_what_only_the_newer_version_can_do(fleet: Start) -> None:
     passed(one, roll_back(one, fleet_accept=["logins-lost"]), MIDDLE)
 
 
-@needs_first_and_last
+@needs(LAST)
 def test_a_client_in_the_journal_that_the_old_version_refuses_is_named(fleet: Start) -> None:
     one = start(fleet, FIRST)
     one.set("db1", "log", "writer", "journald")
@@ -325,7 +315,7 @@ class DatabaseChurn:
             self.deleted.add(name)
 
 
-@needs_first_and_last
+@needs(LAST)
 def test_a_users_replication_and_deleted_databases_need_no_decision_in_either_direction(fleet: Start) -> None:
     one = start(fleet, FIRST)
     couch = one.couch("db1")

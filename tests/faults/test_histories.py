@@ -22,6 +22,7 @@ from histories.influxdb2 import InfluxDB2
 from histories.model import Model
 from histories.player import Player
 from histories.steps import Generator, parse
+from vendor_versions import FIRST
 
 from dbfleet_lab.packaging import vendor_packages
 
@@ -126,6 +127,6 @@ def test_a_given_history(fleet: Start, setup: str) -> None:
 @pytest.mark.parametrize("setup", VENDOR)
 def test_there_and_back_with_vendor_packages(fleet: Start, setup: str) -> None:
     chain, history = VENDOR[setup]
-    if not set(chain) <= set(vendor_packages.versions(SETUPS[setup][0].name)):
+    if not set(chain) - {FIRST} <= set(vendor_packages.versions(SETUPS[setup][0].name)):
         pytest.skip(f"needs the vendor's packages of {', '.join(chain)} in DBFLEET_LAB_PACKAGES")
     play(fleet, setup, history, chain)

@@ -8,12 +8,12 @@ import pytest
 from couchdb_fleet import MAINTENANCE, Cluster, is_whole, package
 from influxdb2_fleet import NODE, V1, needs_real_servers, start, verified
 from manual import blocks
+from vendor_versions import needs
 
 from dbfleet_lab.clients.couchdb_api import Couch
 from dbfleet_lab.datasets import couch_fixture
 from dbfleet_lab.datasets.influxdb2_fixture import ORG, TOKEN
 from dbfleet_lab.datasets.influxdb_fixture import ADMIN
-from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
 from dbfleet_lab.shell import wait_until
 
@@ -43,10 +43,7 @@ def test_influxdb2(fleet, old, headings):
     one.require(NEW)
 
 
-@pytest.mark.skipif(
-    not {COUCHDB_OLD, COUCHDB_NEW} <= set(vendor_packages.versions("couchdb")),
-    reason="needs Apache's packages in DBFLEET_LAB_PACKAGES",
-)
+@needs(COUCHDB_NEW)
 def test_couchdb(fleet):
     options = ("--product", "couchdb", "--version", COUCHDB_OLD, "--nodes", "1", "--balancers", "0")
     one = fleet(*options, kind=Cluster, fleet_target_version=COUCHDB_NEW, fleet_package=package(COUCHDB_NEW))

@@ -14,10 +14,11 @@ from histories import owner
 from histories.host import Host
 from influxdb2_fleet import NODE, V1, needs_real_servers, start, target, verified
 from runs import FindingId, phrase
+from vendor_versions import needs
 
 from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.datasets import influxdb2_fixture
-from dbfleet_lab.packaging import influxdb2_packages, vendor_packages
+from dbfleet_lab.packaging import influxdb2_packages
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
 from dbfleet_lab.shell import wait_until
 
@@ -265,10 +266,7 @@ def test_a_server_in_a_container_is_named(fleet):
     assert f"dbfleet-{one.name}-{NODE}" in names.split()
 
 
-@pytest.mark.skipif(
-    not {"3.3.1", "3.5.2"} <= {*vendor_packages.versions("couchdb")},
-    reason="needs the real packages in DBFLEET_LAB_PACKAGES",
-)
+@needs("3.5.2")
 def test_an_older_couchdb_that_hides_documents_must_be_replaced(fleet):
     one = fleet("--product", "couchdb", "--version", "3.3.1", "--balancers", "0", "--data", "none", kind=Cluster)
     host, couch = Host("db1", f"dbfleet-{one.name}-db1", one.address("db1")), one.couch("db1")
