@@ -281,8 +281,8 @@ def test_an_older_couchdb_that_hides_documents_must_be_replaced(fleet):
     couch.put("kept", "a", body={"v": 1})
     assert not status(one, "consistent")["rollback_to"]
     owner.install(host, packages() / "couchdb_3.3.1_amd64.deb")
-    serve("systemctl start couchdb")
-    assert couch.get("kept")["doc_count"] == 0
+    serve("systemctl restart couchdb")
+    assert (couch.version(), couch.get("kept")["doc_count"]) == ("3.3.1", 0)
     assert status(one, "stranded")["drift"][0]["remedy"].startswith(phrase("stop the service now"))
     assert one.run(**new).findings("data-stranded", "db1")
     one.sh("db1", "systemctl stop couchdb")
