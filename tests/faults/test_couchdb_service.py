@@ -169,6 +169,7 @@ def test_a_setting_that_became_an_administrator_is_named_on_a_node_with_nothing_
 @needs(MIDDLE, LAST)
 def test_settings_and_logins_survive_two_upgrades_and_two_rollbacks(fleet: Start) -> None:
     one = start(fleet, FIRST)
+    one.sh("db1", f"install -d -o couchdb -g couchdb {ETC}/local.d")
     restart(one, "printf '[admins]\\nfirst = pw-first\\n' > local.d/10-admins.ini; chown couchdb local.d/*")
     vm_args = one.vm_args("db1")
     passed(one, upgrade(one, MIDDLE), MIDDLE)
@@ -196,8 +197,9 @@ def token() -> str:
     return (signed + b"." + base64.urlsafe_b64encode(hmac.digest(b"key", signed, "sha256")).rstrip(b"=")).decode()
 
 
-@needs(LAST)
+@needs(FIRST, LAST)
 def test_the_plan_names_what_would_break_in_both_directions(fleet: Start) -> None:
+    """The script that fails is in Apache's package of the old version."""
     one = start(fleet, FIRST)
     second_address = f"printf '[prometheus]\\nbind_address = 127.0.0.1\\n' >> {ETC}/local.ini"
     one_address = f"sed -i '/^bind_address = 127/d' {ETC}/local.ini"

@@ -16,7 +16,7 @@ needs_influxdb = pytest.mark.skipif(
     reason="needs InfluxData's packages in DBFLEET_LAB_PACKAGES",
 )
 FIRST, MIDDLE, LAST = "3.3.1", "3.4.3", "3.5.2"
-"""Versions of CouchDB. The lab's own package of the first has a real server, so no test needs the vendor's."""
+"""Versions of CouchDB. The lab's own package of the first has a real server, but not Apache's scripts."""
 COUCHDB = ("--product", "couchdb", "--version", ("3.3.1", *vendor_packages.versions("couchdb"))[-1])
 """The newest real server."""
 needs_real_cluster = pytest.mark.skipif(
