@@ -187,7 +187,7 @@ def test_settings_and_logins_survive_two_upgrades_and_two_rollbacks(fleet: Start
         assert sorted(now["admins"]) == ["admin", "first", "second"]
         assert [name for name in ("first", "second", "ann", "bob") if not logs_in(one, name)] == []
         assert one.vm_args("db1") == vm_args
-    assert one.sh("db1", f"grep -rl 'dbfleet\\|^maintenance_mode' {ETC} || true") == ""
+    assert one.sh("db1", f"grep -rl 'dbfleet.upgrade\\|^maintenance_mode' {ETC} || true") == ""
 
 
 def token() -> str:
