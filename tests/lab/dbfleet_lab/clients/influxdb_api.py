@@ -26,6 +26,13 @@ class Unsupported(LabError):
     """InfluxDB 2 does not implement a statement."""
 
 
+def tls_context(ca: Path) -> ssl.SSLContext:
+    """Verify as curl does. From 3.13, Python would also refuse a CA without the key usage extension."""
+    context = ssl.create_default_context(cafile=ca)
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    return context
+
+
 @dataclass
 class Influx:
     """A client with one connection to one server."""
@@ -42,7 +49,7 @@ class Influx:
     def __post_init__(self) -> None:
         self._uses_token = bool(self.token) and not self.credentials
         if self.ca:
-            context = ssl.create_default_context(cafile=str(self.ca))
+            context = tls_context(self.ca)
             self._connection = http.client.HTTPSConnection(self.address, self.port, timeout=TIMEOUT, context=context)
         else:
             self._connection = http.client.HTTPConnection(self.address, self.port, timeout=TIMEOUT)

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import http.client
-import ssl
 import threading
 import time
 import urllib.parse
@@ -14,7 +13,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from dbfleet_lab.clients.influxdb_api import chunks
+from dbfleet_lab.clients.influxdb_api import chunks, tls_context
 
 BATCH = 20
 BUSY_TIMEOUT = 10.0
@@ -132,9 +131,7 @@ class Writer:
     def _connect(self, timeout: int) -> http.client.HTTPConnection:
         if not self.ca:
             return http.client.HTTPConnection(self.host, self.port, timeout=timeout)
-        return http.client.HTTPSConnection(
-            self.host, self.port, timeout=timeout, context=ssl.create_default_context(cafile=self.ca)
-        )
+        return http.client.HTTPSConnection(self.host, self.port, timeout=timeout, context=tls_context(self.ca))
 
     def _query(self, **parameters: str) -> str:
         if self.user:
