@@ -166,4 +166,4 @@ def test_the_console_says_when_stored_tokens_become_hashes(source, target, confi
         "influxdb2_node": {"use_hashed_tokens": configured},
     }
     on_console = [line for line in footprint(facts) if not isinstance(line, Routine)]
-    assert any("tokens with hashes" in line for line in on_console) == is_shown
+    assert any("Hashes the API tokens" in line for line in on_console) == is_shown
