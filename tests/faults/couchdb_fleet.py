@@ -120,7 +120,7 @@ class Watch:
         self._thread.join(10)
 
     def _look_on(self) -> None:
-        while not self._stop.wait(0.05):
+        while not self._stop.wait(0.01):
             status = self._status()
             if status and status not in self.seen[-1:]:
                 self.seen.append(status)

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A CouchDB node is the same service after an upgrade and after a rollback: settings, logins and listeners.
 
-The tests across 3.4 need Apache's packages of 3.4.3 and 3.5.2 in DBFLEET_LAB_PACKAGES.
+The tests across 3.4 need Apache's packages of 3.4.3 and 3.5.2 in DBFLEET_LAB_PACKAGES, and one also that of 3.3.1.
 """
 
 from __future__ import annotations
@@ -187,7 +187,8 @@ def test_settings_and_logins_survive_two_upgrades_and_two_rollbacks(fleet: Start
         assert sorted(now["admins"]) == ["admin", "first", "second"]
         assert [name for name in ("first", "second", "ann", "bob") if not logs_in(one, name)] == []
         assert one.vm_args("db1") == vm_args
-    assert one.sh("db1", f"grep -rl 'dbfleet.upgrade\\|^maintenance_mode' {ETC} || true") == ""
+    leftovers = f"grep -r 'dbfleet\\|^maintenance_mode' {ETC} | grep -v 'dbfleet contributors'"  # the lab's own files
+    assert one.sh("db1", f"{leftovers} || true") == ""
 
 
 def token() -> str:
