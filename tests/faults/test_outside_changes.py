@@ -25,6 +25,7 @@ from dbfleet_lab.shell import wait_until
 APT = "DEBIAN_FRONTEND=noninteractive apt-get -qy --allow-downgrades -o Dpkg::Options::=--force-confold"
 GUARD = "/var/lib/influxdb/meta/node.json"
 WRITE = "curl -sf -u admin:lab-admin-pw 'http://127.0.0.1:8086/write?db=telemetry' --data-binary '{} v=1'"
+RESTART = "systemctl restart influxdb; curl -sf --retry 30 --retry-delay 1 --retry-connrefused localhost:8086/ping"
 NAME_CONTAINERS = """
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import command, containers
 print(*containers.names("influxd", command.run_command))
@@ -182,17 +183,28 @@ def test_one_run_finishes_what_a_system_update_began(fleet):
 
 def test_a_rollback_fails_until_a_downgrade_that_it_cannot_verify_is_recorded(fleet):
     one = fleet("--data", "none", fleet_hosts="influxdb")
-    assert [one.run(playbook=playbook).code for playbook in ("influxdb", "cleanup")] == [0, 0]
+    upgrade = one.run()
+    assert [upgrade.code, one.run(playbook="cleanup").code] == [0, 0]
     install(one, "1.3.9")
-    one.sh(
-        NODE, "systemctl restart influxdb; curl -sf --retry 30 --retry-delay 1 --retry-connrefused localhost:8086/ping"
-    )
-    refused(one.run(playbook="rollback"), "change-undone")
+    one.sh(NODE, RESTART)
+    goals = [{}, {"fleet_rollback_run": upgrade.report["run"]["id"]}]
+    for goal in goals:
+        refused(one.run(playbook="rollback", **goal), "change-undone")
 
     adoption = one.run(**target("1.3.9", "influxdb_1.3.9_amd64.deb"))
     assert (adoption.code, adoption.statuses()) == (0, {NODE: "nothing"}), adoption.text
-    rollback = one.run(playbook="rollback")
-    assert (rollback.code, rollback.statuses()) == (0, {NODE: "nothing"}), rollback.text
+    for goal in goals:
+        rollback = one.run(playbook="rollback", **goal)
+        assert (rollback.code, rollback.statuses()) == (0, {NODE: "nothing"}), rollback.text
+
+
+def test_the_rollback_of_a_run_fails_if_its_version_has_returned_from_outside(fleet):
+    one = fleet("--data", "none", fleet_hosts="influxdb")
+    undo = {"playbook": "rollback", "fleet_rollback_run": one.run().report["run"]["id"]}
+    verified(one.run(**undo))
+    install(one, "1.4.3")
+    one.sh(NODE, RESTART)
+    refused(one.run(**undo), "change-bypassed")
 
 
 @pytest.mark.parametrize(("source", "installed"), [(V1, [OLD]), (OLD, [NEW, OLD])])

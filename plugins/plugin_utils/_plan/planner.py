@@ -114,14 +114,12 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
         planned = skip_rolled_back(planned, fleet, settings)
         planned, backup_errors = refuse_without_backup(planned, fleet)
         findings += backup_errors
-        undoes_latest = not settings.rollback_run and not settings.rollback_version
-        if undoes_latest:
+        if not settings.rollback_version:
             planned, findings = refuse_outside_upgrades(planned, fleet, findings)
-        if not settings.rollback_run:
-            planned, findings = refuse_outside_downgrades(planned, findings)
+        planned, findings = refuse_outside_downgrades(planned, findings)
         planned, downgrade_errors = refuse_partial_downgrades(planned)
         findings += downgrade_errors
-        if undoes_latest:
+        if not settings.rollback_run and not settings.rollback_version:
             planned, rollout_errors = keep_to_one_rollout(planned, fleet, settings)
             findings += rollout_errors
 

@@ -13,6 +13,7 @@ from contextlib import suppress
 from ansible.errors import AnsibleConnectionFailure
 
 from ....module_utils._errors import FleetError, abridged
+from ....module_utils._node_state import FINDINGS
 from ....module_utils._evidence import RELAPSED, relapsed_until
 from ....module_utils._text import plural
 from ..._ansible.raw import NoResultError
@@ -243,9 +244,24 @@ def _select_for_rollback(fleet: Fleet, attempts: Sequence[Attempt], run_ids: Seq
     if not fleet.node.get("version"):
         return
     attempt = _installation(fleet, attempts)
-    if attempt and any(run_id in run_ids for run_id in history.contributors(attempts, attempt)):
+    if attempt and _is_work_of(run_ids, attempt, attempts):
         return
     fleet.recovery = {**fleet.recovery, "unfinished": None, "last": None}
+    if _was_overridden(fleet, attempts, run_ids):  # the findings say why the upgrade cannot be undone
+        return
     # These concern the rollback that the node does not get.
     fleet.findings = []
     fleet.cleanup_record = {}
+
+
+def _was_overridden(fleet: Fleet, attempts: Sequence[Attempt], run_ids: Sequence[str]) -> bool:
+    """Return whether the runs made the node's latest upgrade, and another version was then installed from outside."""
+    installations = [attempt for attempt in attempts if attempt.has_installed]
+    if not installations or fleet.state.get("name") not in FINDINGS:
+        return False
+    latest = installations[-1]
+    return not latest.precedes_rollback and _is_work_of(run_ids, latest, attempts)
+
+
+def _is_work_of(run_ids: Sequence[str], attempt: Attempt, attempts: Sequence[Attempt]) -> bool:
+    return any(run_id in run_ids for run_id in history.contributors(attempts, attempt))

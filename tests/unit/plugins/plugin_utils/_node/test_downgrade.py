@@ -266,14 +266,14 @@ def test_cleanup_is_blamed_only_for_the_upgrade_that_installed_the_version(state
 BYPASSED = planner.node("a", version=NEW, findings=[planner.found("change-bypassed", "warning")])
 
 
-def test_a_plain_rollback_is_refused_after_an_upgrade_from_outside():
-    plan = planner.plan(BYPASSED, direction="rollback")
+@pytest.mark.parametrize("options", [{}, {"rollback_run": ["r1"]}])
+def test_a_rollback_without_a_version_is_refused_after_an_upgrade_from_outside(options):
+    plan = planner.plan(BYPASSED, direction="rollback", **options)
     assert (plan.verdict, planner.ids(plan)) == ("refused", [("a", "change-bypassed", "error")])
 
 
-@pytest.mark.parametrize("options", [{"direction": "recover"}, {"direction": "rollback", "rollback_run": ["r1"]}])
-def test_a_run_that_means_another_change_only_warns_of_it(options):
-    assert planner.ids(planner.plan(BYPASSED, **options)) == [("a", "change-bypassed", "warning")]
+def test_a_recovery_only_warns_of_it():
+    assert planner.ids(planner.plan(BYPASSED, direction="recover")) == [("a", "change-bypassed", "warning")]
 
 
 def test_a_node_that_our_later_rollout_has_not_reached_only_gets_the_warning():
@@ -287,7 +287,7 @@ def test_a_node_that_our_later_rollout_has_not_reached_only_gets_the_warning():
 DOWNGRADED = planner.node("a", version=OLD, findings=[planner.found("change-undone", "warning")])
 
 
-@pytest.mark.parametrize("options", [{}, {"rollback_version": OLD}])
+@pytest.mark.parametrize("options", [{}, {"rollback_version": OLD}, {"rollback_run": ["r1"]}])
 @pytest.mark.parametrize("is_rolled_back", [False, True])
 def test_a_rollback_that_cannot_verify_a_downgrade_from_outside_is_refused(options, is_rolled_back):
     plan = planner.plan({**DOWNGRADED, "rolled_back": is_rolled_back}, direction="rollback", **options)
@@ -300,9 +300,8 @@ def test_a_rollback_that_finishes_a_downgrade_from_outside_only_warns_of_it():
     assert (plan.nodes[0].state, planner.ids(plan)) == ("upgrade", [("a", "change-undone", "warning")])
 
 
-@pytest.mark.parametrize("options", [{"direction": "recover"}, {"direction": "rollback", "rollback_run": ["r1"]}])
-def test_a_run_that_means_another_change_only_warns_of_a_downgrade(options):
-    assert planner.ids(planner.plan(DOWNGRADED, **options)) == [("a", "change-undone", "warning")]
+def test_a_recovery_only_warns_of_a_downgrade():
+    assert planner.ids(planner.plan(DOWNGRADED, direction="recover")) == [("a", "change-undone", "warning")]
 
 
 def test_the_remedy_for_lost_tokens_names_the_file_and_the_tokens_to_delete():
