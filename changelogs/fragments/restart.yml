@@ -11,3 +11,4 @@ bugfixes:
   - A failed command in a hook shows its exit code and the last line of its error output.
   - The playbook ``status`` no longer lists your own systemd drop-ins whose names begin with ``dbfleet-``.
   - The next steps in the report's files now point to what was not checked or not backfilled, as the console does.
+  - influxdb_enterprise - a run that resumes within a minute of a data node's stop is no longer refused with ``shard-copy-lost``.

@@ -87,7 +87,7 @@ def test_influxdb_cluster(fleet, tmp_path):
     with cluster.clients():
         kill_at(begin_restart(cluster, fleet_hook_while_stopped=hook), after(step("fleet.record_hook", "data1")))
         run = restart(cluster, fleet_hook_while_stopped=hook)
-    require(run, "done", "nothing", "nothing", "nothing", "nothing")
+        require(run, "done", "nothing", "nothing", "nothing", "nothing")
     assert run.nodes["data1"]["data"] == "same"
     assert [cluster.sh(node, "cat /root/hook-runs") for node in ("meta2", "data1")] == ["ran", "ran"]
     assert cluster.sh("data1", "grep -c balancers /var/lib/dbfleet/change.json || true") == "0"

@@ -77,6 +77,22 @@ def test_queues_are_awaited_only_if_they_can_drain(monkeypatch, kind, info, seco
     assert (query["stall_timeout"], query["looks"], query["delegate"]) == (seconds, 1, "localhost")
 
 
+@pytest.mark.parametrize(("gossip", "queries"), [(MEMBER["version"], 1), (None, 0)])
+def test_an_interrupted_data_node_is_not_judged_by_gossip(gossip, queries):
+    silent = {**HEALTHY, "problems": [{"id": "member-silent", "message": "a is down", "members": ["a:8088"]}]}
+    lost = {**HEALTHY, "problems": [{"id": "shard-copy-lost", "message": "a lacks shards", "members": ["a:8088"]}]}
+    own = record(member={**MEMBER, "version": gossip}, resume={"id": "id", "source": "1.1.5", "target": "1.2.5"})
+    db, modules = node(
+        {"influxdb_cluster_info": silent, "influxdb_hinted_handoff_info": FAILED},
+        own,
+        influxdb_enterprise_cluster_info=lost if gossip else silent,
+        fleet_packages={"new": {}},
+    )
+    assert cluster.health_findings(db, "1.2.5") == []
+    asked = [query["data_nodes"][0]["address"] for query in modules.arguments("influxdb_cluster_info")]
+    assert asked == ["a:8088"] * queries
+
+
 def test_the_queues_for_a_restarted_node_must_drain():
     db, modules = node({"influxdb_hinted_handoff_info": FAILED}, influxdb_enterprise_cluster_info=HEALTHY)
     with pytest.raises(FleetError, match="It failed"):
