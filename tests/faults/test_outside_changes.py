@@ -198,13 +198,13 @@ def test_a_rollback_fails_until_a_downgrade_that_it_cannot_verify_is_recorded(fl
         assert (rollback.code, rollback.statuses()) == (0, {NODE: "nothing"}), rollback.text
 
 
-def test_the_rollback_of_a_run_fails_if_its_version_has_returned_from_outside(fleet):
+def test_the_rollback_of_a_run_fails_after_a_further_upgrade_from_outside(fleet):
     one = fleet("--data", "none", fleet_hosts="influxdb")
-    undo = {"playbook": "rollback", "fleet_rollback_run": one.run().report["run"]["id"]}
-    verified(one.run(**undo))
-    install(one, "1.4.3")
+    upgrade = one.run()
+    verified(upgrade)
+    install(one, V1)
     one.sh(NODE, RESTART)
-    refused(one.run(**undo), "change-bypassed")
+    refused(one.run(playbook="rollback", fleet_rollback_run=upgrade.report["run"]["id"]), "change-bypassed")
 
 
 @pytest.mark.parametrize(("source", "installed"), [(V1, [OLD]), (OLD, [NEW, OLD])])
