@@ -21,7 +21,13 @@ from dbfleet_lab.datasets.production_model import Model
 
 ADMIN = ("admin", "lab-admin-pw")
 PASSWORDS = {"influxdb_to_enterprise_passwords": dict.fromkeys(("admin", "reader", "writer", "we ird"), "of-the-test")}
-ENABLE_AUTH = "echo INFLUXDB_HTTP_AUTH_ENABLED=true >> /etc/default/influxdb; systemctl restart influxdb"
+ENABLE_AUTH = """
+set -e
+mkdir -p /etc/systemd/system/influxdb.service.d
+printf '[Service]\\nEnvironment=INFLUXDB_HTTP_AUTH_ENABLED=true\\n' > /etc/systemd/system/influxdb.service.d/auth.conf
+systemctl daemon-reload
+systemctl restart influxdb
+"""
 
 
 @dataclass
