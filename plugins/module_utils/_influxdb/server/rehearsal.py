@@ -248,6 +248,8 @@ class Sandbox(object):
         """Return a path at which the user can read a root-owned file: a copy, unless it must be read in its place."""
         if self._launcher.sees(config):
             return os.path.realpath(config)
+        if not os.path.exists(config):
+            raise FleetError("There is no file {0} on the node".format(config), remedy="check the path")
         path = os.path.join(self.directory, name)
         files.remove_file(path)
         files.replace_file(config, path, self._owner.uid, self._owner.gid, 0o400)

@@ -66,6 +66,11 @@ def test_a_started_server_is_stopped_and_removed(try_it):
     assert (found["starts"], found["problem"]) == (True, "") and found["seconds"] < 5
 
 
+def test_a_missing_staged_configuration_is_named(try_it, tmp_path):
+    with pytest.raises(FleetError, match="There is no file .*/typo.conf"):
+        try_it(u"", staged_config=str(tmp_path / "typo.conf"))
+
+
 def test_addresses_that_cannot_be_read_do_not_pass(try_it):
     found = try_it(u'test "$1" != config || exit 3')
     assert (found["starts"], "influxd config fails with exit code 3" in found["problem"]) == (False, True)
