@@ -4,7 +4,7 @@
 # Uses the cluster's inventory. Needs meta_nodes, the cluster addresses failed and replacement, which may be the same,
 # and replacement_host: the inventory name of a host with an empty, stopped data node.
 - name: Replace a failed data node of an InfluxDB cluster
-  hosts: influxdb_enterprise[0]
+  hosts: "{{ replacement_host }}"
   gather_facts: false
   vars:
     connection_options:
@@ -38,7 +38,6 @@
       ansible.builtin.service:
         name: influxdb
         state: started
-      delegate_to: "{{ replacement_host }}"
       become: true
 
     - name: Add the replacement
