@@ -13,6 +13,7 @@
     - name: Lock the node
       dbfleet.upgrade.fleet_step: {step: influxdb_rebalance.lock}
       register: __influxdb_rebalance_locked
+      changed_when: false  # the lock ends with this run
 
     - name: Read the locks of the members outside this run
       dbfleet.upgrade.fleet_step: {step: influxdb_rebalance.read_outside_lock}
@@ -57,3 +58,4 @@
   always:
     - name: Unlock the node
       dbfleet.upgrade.fleet_step: {step: fleet.unlock}
+      changed_when: false
