@@ -96,7 +96,7 @@ def test_the_chain_from_1_to_the_latest_2_and_back(fleet: Callable[..., Fleet]) 
         assert (seen["version"], seen["health"], seen["rollback_to"]) == (NEW, "ok", OLD)
         hop(OLD, one.roll_back)
         assert api.metadata(one.client()) == metadata
-        hop(V1, one.roll_back)
+        hop(V1, lambda: one.roll_back(fleet_rollback_version=V1))
         hop(NEW, one.run)
         assert not (places := exposed(one)), "\n".join(places)
         assert one.sh(NODE, "stat -c %a /var/lib/dbfleet") == "700"
