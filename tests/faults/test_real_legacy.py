@@ -62,6 +62,9 @@ def flood(one: Legacy, *tasks: Moment) -> Iterator[dict[str, int]]:
             if not is_in(one.latest, *tasks):
                 ended.wait(0.05)
                 continue
+            # A member replays all that its peers accept while it starts. At full speed, each start is longer than the last.
+            if any(is_in(one.latest, step("influxdb_legacy.restart", other)) for other in one.hosts if other != node):
+                ended.wait(0.2)
             with suppress(*FAILED):
                 influx.post(
                     "/db/metrics/series", [{"name": series, "columns": list("wxyz"), "points": [[1, 2, 3, 4]] * BATCH}]
