@@ -3,8 +3,18 @@
 ---
 # Uses the cluster's inventory. Needs meta_nodes, the cluster addresses failed and replacement, which may be the same,
 # and replacement_host: the inventory name of a host with an empty, stopped data node.
+- name: Check the input
+  hosts: influxdb_enterprise[0]
+  gather_facts: false
+  tasks:
+    - name: Require that the replacement is in the cluster's inventory
+      ansible.builtin.assert:
+        that: replacement_host in groups.influxdb_enterprise
+        fail_msg: Add replacement_host to the group influxdb_enterprise.
+        quiet: true
+
 - name: Replace a failed data node of an InfluxDB cluster
-  hosts: "{{ replacement_host }}"
+  hosts: "{{ replacement_host | default('none') }}"  # a syntax check has no variables
   gather_facts: false
   vars:
     connection_options:
