@@ -13,8 +13,8 @@ from contextlib import suppress
 from ansible.errors import AnsibleConnectionFailure
 
 from ....module_utils._errors import FleetError, abridged
-from ....module_utils._node_state import FINDINGS
 from ....module_utils._evidence import RELAPSED, relapsed_until
+from ....module_utils._node_state import FINDINGS
 from ....module_utils._text import plural
 from ..._ansible.raw import NoResultError
 from ..._node.checks import finding

@@ -67,7 +67,7 @@ def test_a_started_server_is_stopped_and_removed(try_it):
 
 
 def test_a_missing_staged_configuration_is_named(try_it, tmp_path):
-    with pytest.raises(FleetError, match="There is no file .*/typo.conf"):
+    with pytest.raises(FleetError, match=r"There is no file .*/typo\.conf"):
         try_it(u"", staged_config=str(tmp_path / "typo.conf"))
 
 
