@@ -255,7 +255,7 @@ def _select_for_rollback(fleet: Fleet, attempts: Sequence[Attempt], run_ids: Seq
 
 
 def _was_overridden(fleet: Fleet, attempts: Sequence[Attempt], run_ids: Sequence[str]) -> bool:
-    """Return whether the runs made the node's latest upgrade, and another version was then installed from outside."""
+    """Return whether the runs made the node's latest upgrade, and its server was then changed from outside."""
     installations = [attempt for attempt in attempts if attempt.has_installed]
     if not installations or fleet.state.get("name") not in FINDINGS:
         return False

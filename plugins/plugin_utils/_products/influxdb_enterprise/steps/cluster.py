@@ -68,9 +68,10 @@ def health_findings(db: ClusterNode, target: str) -> list[Finding]:
     """Return the findings about restarting the node."""
     fleet = db.fleet
     cluster = db.cluster_info
+    interrupted = [node for node in db.nodes if node["kind"] == DATA and node["resume"]]
     # For a minute after its stop, gossip shows a data node as running, and its replicas then seem to be lost.
     # Unlike detection, this query asks the data nodes of the run themselves.
-    if any(node["kind"] == DATA and node["resume"] and node["member"].get("version") for node in db.nodes):
+    if any(node["member"].get("version") for node in interrupted):
         cluster = query_cluster(db)
     # Queues cannot drain while a member is down.
     stall_timeout = db.settle_limit if checks.all_members_up(cluster) else 0
