@@ -207,6 +207,18 @@ def test_the_rollback_of_a_run_fails_after_a_further_upgrade_from_outside(fleet)
     refused(one.run(playbook="rollback", fleet_rollback_run=upgrade.report["run"]["id"]), "change-bypassed")
 
 
+def test_the_rollback_of_an_undone_run_fails_after_an_upgrade_from_outside(fleet):
+    one = fleet("--data", "none", fleet_hosts="influxdb")
+    undo = {"playbook": "rollback", "fleet_rollback_run": one.run().report["run"]["id"]}
+    verified(one.run(**undo))
+    repeated = one.run(**undo)
+    assert (repeated.code, repeated.statuses()) == (0, {NODE: "nothing"}), repeated.text
+
+    install(one, V1)
+    one.sh(NODE, RESTART)
+    refused(one.run(**undo), "change-bypassed")
+
+
 @pytest.mark.parametrize(("source", "installed"), [(V1, [OLD]), (OLD, [NEW, OLD])])
 def test_status_says_which_version_reads_the_data(fleet, source, installed):
     one = start(fleet, source)

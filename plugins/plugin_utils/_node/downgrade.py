@@ -118,6 +118,8 @@ def note_support(fleet: Fleet, path: str) -> None:
             f"to return to {state['expected']}, run dbfleet.upgrade.rollback with"
             f" fleet_rollback_version={state['expected']} and its package as fleet_rollback_package"
         )
+        if fleet.run.info.get("undoes"):
+            offer += ", and without fleet_rollback_run"
         fleet.state = {**state, "remedy": f"{state['remedy']}; {offer}"}
 
 

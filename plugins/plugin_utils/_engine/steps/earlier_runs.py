@@ -255,12 +255,14 @@ def _select_for_rollback(fleet: Fleet, attempts: Sequence[Attempt], run_ids: Seq
 
 
 def _was_overridden(fleet: Fleet, attempts: Sequence[Attempt], run_ids: Sequence[str]) -> bool:
-    """Return whether the runs made the node's latest upgrade, and its server was then changed from outside."""
-    installations = [attempt for attempt in attempts if attempt.has_installed]
-    if not installations or fleet.state.get("name") not in FINDINGS:
+    """Return whether the node's server was changed from outside, and no other upgrade has superseded the runs."""
+    if fleet.is_bystander or fleet.state.get("name") not in FINDINGS:
         return False
+    installations = [attempt for attempt in attempts if attempt.has_installed]
     latest = installations[-1]
-    return not latest.precedes_rollback and _is_work_of(run_ids, latest, attempts)
+    if latest.precedes_rollback:  # the attempts do not show which of them were undone, if any
+        return True
+    return _is_work_of(run_ids, latest, attempts)
 
 
 def _is_work_of(run_ids: Sequence[str], attempt: Attempt, attempts: Sequence[Attempt]) -> bool:

@@ -99,29 +99,30 @@ def test_only_the_run_that_installed_the_current_version_is_undone(
     assert (bool(fleet.recovery["last"]), fleet.is_bystander) == (is_undone, run_id == "r9")
 
 
-@pytest.mark.parametrize(("state", "version"), [("downgraded", "1.3.9"), ("stranded", "1.2.4"), ("bypassed", "1.8.10")])
+@pytest.mark.parametrize("state", sorted(FINDINGS))
 @pytest.mark.parametrize(
-    ("run_id", "is_rolled_back", "is_kept"), [("r2", False, True), ("r2", True, False), ("r9", False, False)]
+    ("run_id", "rollback_events", "is_kept"),
+    [
+        ("r2", [], True),
+        ("r2", ["started", "failed"], True),
+        ("r2", ["started", "ok"], True),
+        ("r1", [], False),
+        ("r1", ["started", "ok"], True),
+        ("r9", [], False),
+        ("r9", ["started", "ok"], False),
+    ],
 )
-def test_a_version_from_outside_concerns_the_rollback_of_the_run_that_it_overrode(
-    tmp_path, state, version, run_id, is_rolled_back, is_kept
+def test_a_change_from_outside_concerns_the_rollback_of_a_run_that_was_not_superseded(
+    tmp_path, state, run_id, rollback_events, is_kept
 ):
-    attempt(tmp_path, "r2", "1.3.9", "1.4.3")
-    if is_rolled_back:
-        journal.append(str(tmp_path / journal.NAME), journal.entry("r3", "rollback", "started", "", {}, 0))
-    rollback = {"fleet_run": {"direction": "rollback", "undoes": [run_id]}}
-    findings = [{"id": FINDINGS[state]}]
-    fleet = checked(tmp_path, version, run=rollback, fleet_state={"name": state}, fleet_findings=findings)
-    assert fleet.has_finding(FINDINGS[state]) == is_kept
-
-
-def test_a_version_from_outside_does_not_concern_the_run_before_the_latest(tmp_path):
     attempt(tmp_path, "r1", "1.2.4", "1.3.9")
     attempt(tmp_path, "r2", "1.3.9", "1.4.3")
-    rollback = {"fleet_run": {"direction": "rollback", "undoes": ["r1"]}}
-    findings = [{"id": "change-bypassed"}]
-    fleet = checked(tmp_path, "1.8.10", run=rollback, fleet_state={"name": "bypassed"}, fleet_findings=findings)
-    assert fleet.findings == []
+    for event in rollback_events:
+        journal.append(str(tmp_path / journal.NAME), journal.entry("r3", "rollback", event, "", {}, 0))
+    rollback = {"fleet_run": {"direction": "rollback", "undoes": [run_id]}}
+    findings = [{"id": FINDINGS[state]}]
+    fleet = checked(tmp_path, "1.8.10", run=rollback, fleet_state={"name": state}, fleet_findings=findings)
+    assert fleet.has_finding(FINDINGS[state]) == is_kept
 
 
 @pytest.mark.parametrize("run", [{"id": RUN}, {"id": "20300201T020000Z-8", "undoes": [RUN]}])

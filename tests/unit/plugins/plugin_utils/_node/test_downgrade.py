@@ -60,6 +60,18 @@ def ids(findings):
 
 
 @pytest.mark.parametrize(
+    ("undoes", "ending"), [([], "as fleet_rollback_package"), (["r1"], "without fleet_rollback_run")]
+)
+def test_the_offered_downgrade_names_variables_that_can_be_combined(undoes, ending):
+    state = {"name": "bypassed", "installed": NEW, "expected": OLD, "remedy": "check the data"}
+    run = {"fleet_run": {"id": "run", "direction": "rollback", "undoes": undoes}}
+    fleet, _modules = scripted(Fleet, None, run=run, fleet_state=state)
+    downgrade.note_support(fleet, "influxdb")
+    assert f"fleet_rollback_version={OLD}" in fleet.state["remedy"]
+    assert fleet.state["remedy"].endswith(ending)
+
+
+@pytest.mark.parametrize(
     ("path", "running", "wanted", "reason"),
     [
         ("influxdb", NEW, "1.8.0", ""),
