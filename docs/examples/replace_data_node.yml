@@ -4,13 +4,13 @@
 # Uses the cluster's inventory. Needs meta_nodes, the cluster addresses failed and replacement, which may be the same,
 # and replacement_host: the inventory name of a host with an empty, stopped data node.
 - name: Check the input
-  hosts: influxdb_enterprise[0]
+  hosts: influxdb_enterprise
   gather_facts: false
   tasks:
-    - name: Require that the replacement is in the cluster's inventory
+    - name: Require that the run selects the replacement
       ansible.builtin.assert:
-        that: replacement_host in groups.influxdb_enterprise
-        fail_msg: Add replacement_host to the group influxdb_enterprise.
+        that: replacement_host in ansible_play_hosts_all
+        fail_msg: Add replacement_host to the group influxdb_enterprise, and to --limit if you use it.
         quiet: true
 
 - name: Replace a failed data node of an InfluxDB cluster

@@ -154,6 +154,8 @@ def test_a_failed_data_node_is_replaced(fleet: Callable[..., Any]) -> None:
         cluster.sh(
             "data2", "systemctl kill -s KILL influxdb; systemctl stop influxdb; rm -r /var/lib/influxdb/*; sleep 35"
         )
+        left_out = cluster.run("--limit", "data1", **example)
+        assert (left_out.code, left_out.recap("failures")) == (2, {"data1": 1}), left_out.text
         succeeded(cluster.run(**example))
         again = succeeded(cluster.run(**example))
     assert again.recap("changed") == {}
