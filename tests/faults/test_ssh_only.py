@@ -126,7 +126,12 @@ def test_routes(fleet, tmp_path, core):
             for arguments, wrong in cases
         ]
         # With an environment, the module runs in a separate process.
-        tasks += [task | {"environment": {"LANG": "C"}} for task in tasks[:2]]
+        # The inventory lists localhost, so Ansible would choose the system's Python, which lacks the libraries.
+        separate = {
+            "environment": {"LANG": "C"},
+            "vars": {"ansible_python_interpreter": "{{ ansible_playbook_python }}"},
+        }
+        tasks += [task | separate for task in tasks[:2]]
         play = {"hosts": "influx1", "gather_facts": False, "tasks": [{"delegate_to": "localhost", "block": tasks}]}
         playbook, output = tmp_path / "play.yml", tmp_path / "output"
         playbook.write_text(json.dumps([play]), encoding="utf-8")
