@@ -106,6 +106,8 @@ def test_routes(fleet, tmp_path, core):
         address = decoy.getsockname()[0]
         hosts["influx1"].update(ansible_host=address, ansible_ssh_common_args=f"-o HostName={one.address('influx1')}")
         del hosts["influx2"]["ansible_python_interpreter"]
+        # The lab names the system's Python, which lacks the libraries.
+        tree["all"]["hosts"]["localhost"]["ansible_python_interpreter"] = "{{ ansible_playbook_python }}"
         one.inventory.write_text(yaml.safe_dump(tree), encoding="utf-8")
         login = {
             "ssl": True,
@@ -126,12 +128,7 @@ def test_routes(fleet, tmp_path, core):
             for arguments, wrong in cases
         ]
         # With an environment, the module runs in a separate process.
-        # The inventory lists localhost, so Ansible would choose the system's Python, which lacks the libraries.
-        separate = {
-            "environment": {"LANG": "C"},
-            "vars": {"ansible_python_interpreter": "{{ ansible_playbook_python }}"},
-        }
-        tasks += [task | separate for task in tasks[:2]]
+        tasks += [task | {"environment": {"LANG": "C"}} for task in tasks[:2]]
         play = {"hosts": "influx1", "gather_facts": False, "tasks": [{"delegate_to": "localhost", "block": tasks}]}
         playbook, output = tmp_path / "play.yml", tmp_path / "output"
         playbook.write_text(json.dumps([play]), encoding="utf-8")
