@@ -44,7 +44,9 @@ options:
     type: path
     default: /usr/bin/influxd
   databases:
-    description: Databases that the metadata must list. With O(kind=legacy), these are also the databases to back up.
+    description:
+      - Databases that the metadata must list.
+      - With O(kind=legacy), these are also the databases to back up. By default, those are all except C(_internal).
     type: list
     elements: str
     default: []

@@ -23,7 +23,7 @@ def server(start_server):
     return server
 
 
-def back_up(server, kind, run=run_command):
+def back_up(server, kind, run=run_command, **options):
     params = {
         "kind": kind,
         "dest": str(server.directory / kind),
@@ -38,7 +38,11 @@ def back_up(server, kind, run=run_command):
         "timeout": 600,
         "verify_only": False,
     }
-    return backup(params, run, time.time, False)
+    return backup(params | options, run, time.time, False)
+
+
+def test_a_legacy_backup_has_all_databases_by_default(server):
+    assert back_up(server, "legacy", databases=[], shards=[], data_dir=None)["shards"] == 2
 
 
 @pytest.mark.parametrize(

@@ -48,6 +48,8 @@ MARKER = "verified.json"
 UNFINISHED = "unfinished"
 """Marks a backup in progress."""
 OWN_FILES = (MARKER, MARKER + ".new", UNFINISHED)
+INTERNAL = "_internal"
+"""The database of the server's own statistics."""
 ATTEMPTS = 3
 """How often a backup is begun while shards vanish under it."""
 READ_SIZE = 1024 * 1024
@@ -144,9 +146,17 @@ def _take(params, run_command, clock):
         _reduce_metadata(dest, params["only_database"])
     if params["kind"] == "legacy":
         metastore = read_legacy(dest, sorted(_listed(dest)), with_shards=False).metastore
-        for database in _remaining_databases(params, metastore):
+        for database in _databases_to_copy(params, metastore):
             execute(backup_command(params, database), params["timeout"], run_command)
     return verify(params, clock())
+
+
+def _databases_to_copy(params, metastore):
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> list[str]
+    """Return the databases whose data a legacy backup gets."""
+    if params["databases"]:
+        return _remaining_databases(params, metastore)
+    return [database["name"] for database in metastore["databases"] if database["name"] != INTERNAL]
 
 
 def _result(params, marker, changed, seconds):
@@ -319,6 +329,9 @@ def verify(params, now):
 
     expected = expected_shards(params["shards"], now)
     expected -= _removed_shards(params, contents.metastore, expected)
+    if kind == "legacy" and not params["databases"] and not contents.file_counts:
+        # Otherwise a backup of only the metadata would pass.
+        expected.update(shard for shard in shards_of(contents.metastore) if shard[0] != INTERNAL)
     check_known(dest, contents.metastore, expected, _remaining_databases(params, contents.metastore))
     absent_ids = []  # type: list[int]
     if kind != "metadata":
@@ -340,7 +353,7 @@ def expected_shards(shards, now):
     expected = set()
     try:
         for shard in shards:
-            if shard["database"] == "_internal":
+            if shard["database"] == INTERNAL:
                 continue
             if shard.get("expiry") and shard["expiry"] <= now_text:
                 continue

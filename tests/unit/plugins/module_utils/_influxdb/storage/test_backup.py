@@ -360,6 +360,21 @@ def test_a_legacy_backup_takes_the_metastore_and_each_database(old_params, legac
     assert run(old_params, never)["changed"] is False
 
 
+def test_a_legacy_backup_takes_all_databases_by_default(old_params, legacy):
+    program = Program(legacy)
+    run(old_params, program, databases=[], shards=[])
+    copied = {argv[7] for argv in program.ran if argv[6] == "-database"}
+    assert copied >= {"metrics", os_path(ODD)}
+    assert "_internal" not in copied
+
+
+def test_metadata_alone_is_no_legacy_backup(old_params, legacy):
+    os.makedirs(old_params["dest"])
+    shutil.copy(str(legacy / "meta.00"), old_params["dest"])
+    with pytest.raises(FleetError, match=r"shard .* is missing"):
+        run(old_params, never, databases=[], shards=[], verify_only=True)
+
+
 def test_an_empty_file_is_no_backup_of_a_shard(old_params, legacy):
     """0.10 writes these for shards in the formats b1 and bz1, and says that the backup is complete."""
     shutil.copytree(str(legacy), old_params["dest"])
