@@ -20,6 +20,7 @@ from triggers import step
 from dbfleet_lab.clients.couch_load import FAILED, Load
 from dbfleet_lab.clients.couchdb_api import PORT, Couch
 from dbfleet_lab.datasets.couch_fixture import ADMIN
+from dbfleet_lab.shell import wait_until
 
 OLD, NEW = "3.2.2", "3.3.1"
 NODES = ("db1", "db2", "db3")
@@ -61,6 +62,14 @@ class Cluster(Fleet):
         """Return each node's view of the membership. They are equal in a healthy cluster."""
         return [self.couch(node).members() for node in self.hosts]
 
+    def wait_for_replicas(self, *databases: str) -> None:
+        """Wait until every node has the same revisions. Two replicas acknowledge a write, and a read can get the third."""
+        first, *others = self.couches(list(self.hosts))
+        wait_until(
+            "the replicas agree",
+            lambda: all(_own_shards(other, databases) == _own_shards(first, databases) for other in others),
+        )
+
     def load(self, port: int = PORT) -> Load:
         inventory = yaml.safe_load(self.inventory.read_text(encoding="utf-8"))
         balancer = inventory["cloudant_lb"]["hosts"]["lb1"]["ansible_host"]
@@ -85,6 +94,16 @@ class Cluster(Fleet):
             self.sh(node, "cd /var/lib/dbfleet && ls -d lock 2>/dev/null; grep -so cloudant_db change.json || true")
             for node in self.hosts
         )
+
+
+def _own_shards(couch: Couch, databases: Sequence[str]) -> dict[str, Any]:
+    """Return the documents' revisions in each shard of some databases that a node has."""
+    shards = {}
+    for name in couch.get("_node", "_local", "_all_dbs"):
+        file_name = name.split("/", 2)[-1]  # shards/RANGE/DATABASE.SUFFIX
+        if file_name.rpartition(".")[0] in databases:
+            shards[name] = couch.get("_node", "_local", name, "_all_docs")["rows"]
+    return shards
 
 
 Start = Callable[..., Cluster]

@@ -251,4 +251,5 @@ def couchdb(fleet: Callable[..., Any], old: str, new: str, define: Define = comp
     for database in couch_fixture.SYSTEM_DATABASES:
         first.put(database, tolerate=[couch_fixture.EXISTS])
     couch_fixture.load(first)
+    cluster.wait_for_replicas(*(database.name for database in couch_fixture.DATABASES))
     return cluster

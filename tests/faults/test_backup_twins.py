@@ -112,6 +112,7 @@ def test_couchdb(fleet, nodes, old, new):
     couch.put("kept", "_security", body={"members": {"names": ["earlier"]}})
     couch.put("kept", "invoice", body={"_attachments": {"scan": {"content_type": "text/plain", "data": "c2Nhbg=="}}})
     couch.put("kept", "_local", "checkpoint", body={"sequence": 7})
+    one.wait_for_replicas("kept")
     churn = CouchChurn(one.couches(list(one.hosts)))
     one.variables["fleet_accept"] = ["clients-unchecked"]  # the lab logs no requests
     before = couch_contents(one), configuration(one, "/opt/couchdb/etc"), one.members()
