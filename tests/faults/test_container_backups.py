@@ -161,7 +161,8 @@ def test_a_crash_loop_and_a_killed_restore(fleet):
 /usr/bin/docker "$@" || exit
 case "$*" in *dbfleet.restore*) rm "$0"; kill -STOP $PPID; echo $PPID > /run/frozen; esac"""
     one.sh(NODE, f"echo '{wrapper}' > /usr/local/bin/docker; chmod +x /usr/local/bin/docker")
-    run = one.start(playbook="restore", fleet_hosts=one.playbook, fleet_accept=["restore-replaces"])
+    accepted = ["restore-replaces", "access-unchecked"]  # the current users cannot be read
+    run = one.start(playbook="restore", fleet_hosts=one.playbook, fleet_accept=accepted)
     wait_until("the restore is frozen", lambda: one.sh(NODE, "cat /run/frozen 2>/dev/null || true"), engines.START)
     one.sh(NODE, "systemctl restart docker")
     for command in ("docker start influxdb", one.definition.first, "docker volume rm data", "pgrep -x influxd"):
