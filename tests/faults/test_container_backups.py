@@ -50,8 +50,8 @@ def back_up(one):
     assert not any(manifest["left_out"] for manifest in manifests(one))
 
 
-def restore(one, refusal=""):
-    run = one.run(playbook="restore", fleet_hosts=one.playbook, fleet_accept=["restore-replaces"])
+def restore(one, refusal="", decisions=()):
+    run = one.run(playbook="restore", fleet_hosts=one.playbook, fleet_accept=["restore-replaces", *decisions])
     assert bool(run.code) == bool(refusal), run.text
     assert refusal in " ".join(column(run, "reason")), run.text
     assert not run.exposed(SECRET)
@@ -173,13 +173,16 @@ case "$*" in *dbfleet.restore*) rm "$0"; kill -STOP $PPID; echo $PPID > /run/fro
     assert one.sh(NODE, "docker inspect -f '{{.HostConfig.RestartPolicy.Name}}' $(docker ps -aq)").split() == ["always"]
     run = one.run(fleet_backup_dir="")
     assert run.code == 0, run.text
+    [reason] = column(restore(one), "reason")  # a finished restore stays finished after an upgrade
+    one.require(NEW)
+    repetition = re.findall(r"restore-repeated:\w+", reason)
 
     wrapper = r"""#!/bin/sh
 case "$*" in *"start influxdb") rm "$0"; exit 1; esac
 exec /usr/bin/docker "$@" """
     one.sh(NODE, f"echo '{wrapper}' > /usr/local/bin/docker; chmod +x /usr/local/bin/docker")
     before = owners(one)
-    restore(one, refusal="serves its former version and data again")
+    restore(one, refusal="serves its former version and data again", decisions=repetition)
     one.require(NEW)
     assert owners(one) == before
 
