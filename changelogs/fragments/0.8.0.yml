@@ -129,7 +129,7 @@ bugfixes:
   - status - reports ``config-unprotected``.
   - influxdb_backup - fails if ``dest`` holds the backup of another ``only_database``. It reported that backup.
   - influxdb_backup - ``kind=legacy`` without ``databases`` backs up all databases. It saved only the metadata, and reported a
-    verified backup. Take such a backup again, in a new ``dest``.
+    verified backup. The module now fails on such a backup; take it again, in a new ``dest``.
   - influxdb_config - ansible-core 2.22 no longer redacts the diff.
   - influxdb_enterprise, influxdb_legacy - a new version that failed after it had served was rolled back automatically, which
     lost the metadata of Enterprise 1.2 or the writes of 0.8.

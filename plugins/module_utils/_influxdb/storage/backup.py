@@ -93,6 +93,8 @@ def backup(params, run_command, clock, check_mode):
     existing = read_marker(dest, kind)
     if existing:
         _refuse_other_database(dest, existing, params.get("only_database"))
+        if _may_lack_all_data(params, existing["shards"]):  # 0.7.0 marked such a backup as verified
+            verify(params, started)
         return _result(params, existing, changed=False, seconds=clock() - started)
     refuse_foreign(dest)
     if check_mode:
@@ -329,8 +331,7 @@ def verify(params, now):
 
     expected = expected_shards(params["shards"], now)
     expected -= _removed_shards(params, contents.metastore, expected)
-    if kind == "legacy" and not params["databases"] and not contents.file_counts:
-        # Otherwise a backup of only the metadata would pass.
+    if _may_lack_all_data(params, len(contents.file_counts)):
         expected.update(shard for shard in shards_of(contents.metastore) if shard[0] != INTERNAL)
     check_known(dest, contents.metastore, expected, _remaining_databases(params, contents.metastore))
     absent_ids = []  # type: list[int]
@@ -343,6 +344,12 @@ def verify(params, now):
         "absent": absent_ids,
         "empty": sorted(empty_ids),
     }
+
+
+def _may_lack_all_data(params, archive_count):
+    # type: (dict[str, t.Any], int) -> bool
+    """Return whether a legacy backup that should have all databases has only metadata."""
+    return params["kind"] == "legacy" and not params["databases"] and not archive_count
 
 
 def expected_shards(shards, now):

@@ -375,6 +375,17 @@ def test_metadata_alone_is_no_legacy_backup(old_params, legacy):
         run(old_params, never, databases=[], shards=[], verify_only=True)
 
 
+def test_metadata_that_was_marked_as_a_legacy_backup_is_refused(old_params, legacy):
+    dest = old_params["dest"]
+    influxdb_backup.make_empty(dest)
+    shutil.copy(str(legacy / "meta.00"), dest)
+    verified = run(old_params, never, kind="metadata", databases=[], shards=[], verify_only=True)
+    files = {"meta.00": influxdb_backup.digest(os.path.join(dest, "meta.00"))}
+    influxdb_backup.write_marker(dest, dict(verified, kind="legacy", files=files))
+    with pytest.raises(FleetError, match=r"shard .* is missing"):
+        run(old_params, never, databases=[], shards=[])
+
+
 def test_an_empty_file_is_no_backup_of_a_shard(old_params, legacy):
     """0.10 writes these for shards in the formats b1 and bz1, and says that the backup is complete."""
     shutil.copytree(str(legacy), old_params["dest"])
