@@ -78,8 +78,17 @@ def test_a_rollback_needs_neither_the_new_version_nor_a_snapshot_of_the_upgrade(
     assert one.run(influxdb_verify_method="query").code == 0
     one.sh("influx1", "systemctl stop influxdb")
     back = one.run(influxdb_verify_method=method, **ROLLBACK)
-    assert back.code == 0, back.text
-    assert (back.nodes["influx1"]["data"], total(one)) == ("same", 400)
+    assert (one.version("influx1"), total(one)) == ("1.3.9", 400), back.text
+    if method == "auto":
+        assert (back.code, back.nodes["influx1"]["data"]) == (0, "same"), back.text
+        return
+
+    # No query can read what a stopped server has got since its upgrade.
+    assert (back.code, back.nodes["influx1"]["data"]) == (2, "partly"), back.text
+    repeated = one.run(influxdb_verify_method=method, **ROLLBACK)
+    assert repeated.code == 2, repeated.text
+    accepted = one.run(influxdb_verify_method=method, fleet_accept=["verification-partial"], **ROLLBACK)
+    assert (accepted.code, total(one)) == (0, 400), accepted.text
 
 
 def test_recover_verifies_a_swap_that_ended_without_its_controller(fleet):
