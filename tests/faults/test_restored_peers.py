@@ -111,7 +111,7 @@ def test_a_choice_needs_the_backups_password_or_a_new_one(fleet: Start) -> None:
     assert causes(one.run(**ACCEPTED, **later_login, fleet_restore_keep="newer")) == ["credentials"]
     assert one.sh("db1", "ls /var/lib/couchdb") == ""
     assert one.run(**accepting("peers-skipped"), **later_login).code == 0
-    file = one.sh("db1", "grep -rlx '.admins.' /opt/couchdb/etc/local.* | sort -r | grep -m1 .")
+    file = one.sh("db1", "grep -rlx --include='*.ini' '.admins.' /opt/couchdb/etc/local.* | sort -r | grep -m1 .")
     one.sh("db1", f"sed -i '/^\\[admins\\]/a later = later-pw' {file} && systemctl restart couchdb")
     wait_until("it responds", lambda: one.sh("db1", "curl -s localhost:5984 || true"))
     sites.follow(one.run(**RESTORE, **later_login, fleet_restore_keep="newer"))
