@@ -130,4 +130,7 @@ def choose_afterwards(one: Cluster, other: Cluster) -> None:
     assert "fleet_accept" not in repeat
     assert one.run(**selected, fleet_restore_keep="restored").code == 0
     sites.require_in_step("new")
+    # A job that pulls from the restarted peer can still time out, and the restore would report that.
+    sites.write(sites.peer, "pulled", 5)
+    sites.settle()
     assert set(column(one.run(**selected, fleet_restore_keep="restored"), "status")) == {"nothing"}
