@@ -20,7 +20,8 @@ INSTALLED = (
 
 def test_upgrade_and_rollback_of_debians_influxdb(fleet: Callable[..., Fleet]) -> None:
     """Debian ships the client in a separate package, whose binary conflicts with the vendor's package."""
-    one = fleet("--nodes", "1", "--version", "none", "--data", "none")
+    # With "warnings", the node would have no DNS to find Debian's mirror.
+    one = fleet("--nodes", "1", "--version", "none", "--data", "none", "--untidy", "logins,hosts,products")
     [host] = one.hosts
     one.sh(host, f"{INSTALL} && apt-mark hold influxdb")
     lab("data", one.name, host)
