@@ -379,9 +379,9 @@ def test_metadata_that_was_marked_as_a_legacy_backup_is_refused(old_params, lega
     dest = old_params["dest"]
     influxdb_backup.make_empty(dest)
     shutil.copy(str(legacy / "meta.00"), dest)
-    verified = run(old_params, never, kind="metadata", databases=[], shards=[], verify_only=True)
     files = {"meta.00": influxdb_backup.digest(os.path.join(dest, "meta.00"))}
-    influxdb_backup.write_marker(dest, dict(verified, kind="legacy", files=files))
+    marker = {"kind": "legacy", "files": files, "shards": 0, "absent": [], "empty": [], "taken_at": int(clock())}
+    influxdb_backup.write_marker(dest, marker)
     with pytest.raises(FleetError, match=r"shard .* is missing"):
         run(old_params, never, databases=[], shards=[])
 
