@@ -127,7 +127,8 @@ bugfixes:
   - cleanup, status - sizes no longer include the holes of sparse files.
   - An upgrade keeps a logrotate file that is in use if the new package has none.
   - status - reports ``config-unprotected``.
-  - influxdb_backup - fails if ``dest`` holds the backup of another ``only_database``. It reported that backup.
+  - influxdb_backup - fails if ``dest`` holds a backup that lacks one of ``databases``, or is of another ``only_database``. It
+    reported that backup. Set ``dest`` to a new directory.
   - influxdb_backup - ``kind=legacy`` without ``databases`` backs up all databases. It saved only the metadata, and reported a
     verified backup. The module now fails on such a backup; take it again, in a new ``dest``.
   - influxdb_config - ansible-core 2.22 no longer redacts the diff.

@@ -18,7 +18,7 @@ description:
   - The metadata must list every expected database and shard, every archive must be complete, and no expected shard may be missing. The
     module then writes C(verified.json) with the digests of all files.
   - An existing verified backup is kept. An interrupted one, marked by the file C(unfinished), is replaced. The module fails if a
-    verified backup was modified or O(dest) holds anything else.
+    verified backup was modified or lacks a requested database, or if O(dest) holds anything else.
   - Needs root. The service's user needs no access to O(dest).
 attributes:
   check_mode:

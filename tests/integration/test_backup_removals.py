@@ -45,6 +45,14 @@ def test_a_legacy_backup_has_all_databases_by_default(server):
     assert back_up(server, "legacy", databases=[], shards=[], data_dir=None)["shards"] == 2
 
 
+def test_a_legacy_backup_passes_only_for_its_databases(server):
+    assert back_up(server, "legacy", databases=["kept"], shards=[])["shards"] == 1
+    server.write("kept", "cpu v=1 1700000000000000000")
+    assert not back_up(server, "legacy", databases=["kept"], shards=[])["changed"]
+    with pytest.raises(FleetError, match="without the database 'gone'"):
+        back_up(server, "legacy")
+
+
 @pytest.mark.parametrize(
     "statement",
     [

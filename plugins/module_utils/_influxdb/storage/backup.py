@@ -9,8 +9,9 @@ archive. Both report success (observed). So every archive is read to its end. Th
 database and shard, and unless only metadata is backed up, each such shard that is on disk must have an archive.
 What has expired or was dropped in the meantime is not expected, and a backup that fails over it is taken again.
 
-A marker with the digests of all files is written last. A later run keeps a marked backup, and fails if it has changed.
-Only a directory that is empty, or marked as unfinished, is ever cleared. The TSM files in an archive are not decoded.
+A marker with the digests of all files is written last. A later run keeps a marked backup. It fails if that has changed,
+or lacks a requested database. Only a directory that is empty, or marked as unfinished, is ever cleared.
+The TSM files in an archive are not decoded.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -93,8 +94,7 @@ def backup(params, run_command, clock, check_mode):
     existing = read_marker(dest, kind)
     if existing:
         _refuse_other_database(dest, existing, params.get("only_database"))
-        if _may_lack_all_data(params, existing["shards"]):  # 0.7.0 marked such a backup as verified
-            verify(params, started)
+        _refuse_missing_databases(params, existing)
         return _result(params, existing, changed=False, seconds=clock() - started)
     refuse_foreign(dest)
     if check_mode:
@@ -115,6 +115,36 @@ def _refuse_other_database(dest, marker, database):
     if saved and saved != database:
         problem = "{0} holds a backup of only the database {1}".format(path_text(dest), saved)
         raise FleetError(problem, remedy="set dest to another directory")
+
+
+def _refuse_missing_databases(params, marker):
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> None
+    """Fail if the existing backup lacks a requested database. It may lack later shards, as it lacks all later writes."""
+    dest = params["dest"]
+    names = sorted(os_path(name) for name in marker["files"])
+    if params["kind"] == "portable":
+        metastore = read_manifest(dest, names, lambda manifest: _metastore_of(dest, manifest))
+    else:
+        metastore = read_legacy(dest, names, with_shards=False).metastore
+    listed = {database["name"] for database in metastore["databases"]}
+    missing = set(_remaining_databases(params, metastore)) - listed
+    if params["kind"] == "legacy":
+        missing |= _uncopied_databases(marker, metastore).intersection(_databases_to_copy(params, metastore))
+    if missing:
+        problem = "{0} holds a backup without the database {1!r}".format(path_text(dest), min(missing))
+        raise FleetError(problem, remedy="set dest to another directory")
+
+
+def _uncopied_databases(marker, metastore):
+    # type: (dict[str, t.Any], dict[str, t.Any]) -> set[str]
+    """Return the databases that had shards, and whose data an existing legacy backup left out."""
+    matches = [SHARD_FILE.match(name) for name in marker["files"]]
+    handled_ids = {int(match.group(2)) for match in matches if match}.union(marker["absent"])
+    shards = shards_of(metastore)
+    copied = {database for database, _policy, shard_id in shards if shard_id in handled_ids}
+    # A database whose shards had no files yet left no archive. The markers of 0.7.0 and earlier have no such list.
+    copied.update(marker.get("databases", ()))
+    return {database for database, _policy, _shard_id in shards} - copied
 
 
 def despite_removals(take, list_shards):
@@ -140,17 +170,19 @@ def _live_shards(data_dir):
 
 def _take(params, run_command, clock):
     # type: (dict[str, t.Any], t.Callable[[list[str]], t.Any], t.Callable[[], float]) -> dict[str, t.Any]
-    """Take a backup of the requested kind, and return the result of verify()."""
+    """Take a backup of the requested kind. Return the result of verify(), and for a legacy one the copied databases."""
     dest = params["dest"]
     make_empty(dest)
     execute(backup_command(params), params["timeout"], run_command)
     if params.get("only_database"):
         _reduce_metadata(dest, params["only_database"])
-    if params["kind"] == "legacy":
-        metastore = read_legacy(dest, sorted(_listed(dest)), with_shards=False).metastore
-        for database in _databases_to_copy(params, metastore):
-            execute(backup_command(params, database), params["timeout"], run_command)
-    return verify(params, clock())
+    if params["kind"] != "legacy":
+        return verify(params, clock())
+    metastore = read_legacy(dest, sorted(_listed(dest)), with_shards=False).metastore
+    databases = _databases_to_copy(params, metastore)
+    for database in databases:
+        execute(backup_command(params, database), params["timeout"], run_command)
+    return dict(verify(params, clock()), databases=databases)
 
 
 def _databases_to_copy(params, metastore):
@@ -331,8 +363,8 @@ def verify(params, now):
 
     expected = expected_shards(params["shards"], now)
     expected -= _removed_shards(params, contents.metastore, expected)
-    if _may_lack_all_data(params, len(contents.file_counts)):
-        expected.update(shard for shard in shards_of(contents.metastore) if shard[0] != INTERNAL)
+    if kind == "legacy" and params["verify_only"]:
+        expected |= _shards_of_unarchived_databases(params, contents)
     check_known(dest, contents.metastore, expected, _remaining_databases(params, contents.metastore))
     absent_ids = []  # type: list[int]
     if kind != "metadata":
@@ -346,10 +378,14 @@ def verify(params, now):
     }
 
 
-def _may_lack_all_data(params, archive_count):
-    # type: (dict[str, t.Any], int) -> bool
-    """Return whether a legacy backup that should have all databases has only metadata."""
-    return params["kind"] == "legacy" and not params["databases"] and not archive_count
+def _shards_of_unarchived_databases(params, contents):
+    # type: (dict[str, t.Any], Contents) -> set[Shard]
+    """Return the shards of the requested databases that have no archive. A legacy backup's metadata lists all databases."""
+    archived = {database for database, _policy, _shard_id in contents.file_counts}
+    if archived and not params["databases"]:  # a backup of some databases is valid
+        return set()
+    unarchived = set(_databases_to_copy(params, contents.metastore)) - archived
+    return {shard for shard in shards_of(contents.metastore) if shard[0] in unarchived}
 
 
 def expected_shards(shards, now):
@@ -490,9 +526,14 @@ def read_portable(dest, names):
     return read_manifest(dest, names, lambda manifest: _portable_contents(dest, manifest))
 
 
+def _metastore_of(dest, manifest):
+    # type: (str, dict[str, t.Any]) -> dict[str, t.Any]
+    return unpack_meta(os.path.join(dest, os_path(manifest["meta"]["fileName"])), manifest["meta"]["size"])
+
+
 def _portable_contents(dest, manifest):
     # type: (str, dict[str, t.Any]) -> Contents
-    metastore = unpack_meta(os.path.join(dest, os_path(manifest["meta"]["fileName"])), manifest["meta"]["size"])
+    metastore = _metastore_of(dest, manifest)
     file_counts = {}
     for entry in manifest["files"] or []:
         shard = (entry["database"], entry["policy"], entry["shardID"])

@@ -131,6 +131,12 @@ def test_a_verified_backup_is_not_taken_again(params):
     assert run(params, never, shards=[shard("metrics", "keep", 99)])["changed"] is False
 
 
+def test_a_verified_backup_does_not_pass_for_a_database_that_it_lacks(params):
+    run(params)
+    with pytest.raises(FleetError, match="holds a backup without the database 'later'"):
+        run(params, never, databases=["metrics", "later"])
+
+
 def test_a_verified_backup_that_changed_since_is_not_replaced(params):
     run(params)
     with open(os.path.join(params["dest"], STAMP + ".s3.tar.gz"), "ab") as stream:
@@ -382,8 +388,53 @@ def test_metadata_that_was_marked_as_a_legacy_backup_is_refused(old_params, lega
     files = {"meta.00": influxdb_backup.digest(os.path.join(dest, "meta.00"))}
     marker = {"kind": "legacy", "files": files, "shards": 0, "absent": [], "empty": [], "taken_at": int(clock())}
     influxdb_backup.write_marker(dest, marker)
-    with pytest.raises(FleetError, match=r"shard .* is missing"):
+    with pytest.raises(FleetError, match="holds a backup without the database"):
         run(old_params, never, databases=[], shards=[])
+
+
+@pytest.fixture
+def of_metrics(old_params, legacy, tmp_path):
+    """The parameters with which a legacy backup of one of the server's databases was taken."""
+    source = tmp_path / "source"
+    shutil.copytree(str(legacy), str(source), ignore=shutil.ignore_patterns("odd*"))
+    params = dict(old_params, databases=["metrics"], shards=[])
+    run(params, Program(source))
+    return params
+
+
+@pytest.mark.parametrize(("databases", "missing"), [([ODD], "odd"), (["metrics", ODD], "odd"), ([], "big")])
+def test_a_legacy_backup_of_one_database_does_not_pass_for_others(of_metrics, databases, missing):
+    assert run(of_metrics, never)["changed"] is False
+    with pytest.raises(FleetError, match="holds a backup without the database '" + missing):
+        run(of_metrics, never, databases=databases)
+
+
+def test_verify_only_finds_a_database_whose_data_was_left_out(of_metrics):
+    assert run(of_metrics, never, verify_only=True)["verified"]
+    assert run(of_metrics, never, verify_only=True, databases=[])["verified"]
+    with pytest.raises(FleetError, match=r"shard 10 of 'odd.* is missing"):
+        run(of_metrics, never, verify_only=True, databases=[ODD])
+
+
+def test_a_marker_without_the_list_of_databases_is_judged_by_the_archives(of_metrics):
+    path = os.path.join(of_metrics["dest"], "verified.json")
+    with open(path) as stream:
+        marker = json.load(stream)
+    del marker["databases"]
+    with open(path, "w") as stream:
+        json.dump(marker, stream)
+    assert run(of_metrics, never)["changed"] is False
+    with pytest.raises(FleetError, match="holds a backup without the database 'odd"):
+        run(of_metrics, never, databases=[ODD])
+
+
+def test_a_retry_accepts_databases_whose_shards_had_no_files(old_params, legacy, tmp_path):
+    source = tmp_path / "source"
+    source.mkdir()
+    shutil.copy(str(legacy / "meta.00"), str(source))
+    first = run(old_params, Program(source), databases=[], shards=[])
+    later_shards = [shard("metrics", "keep", 99)]
+    assert run(old_params, never, databases=[], shards=later_shards) == dict(first, changed=False)
 
 
 def test_an_empty_file_is_no_backup_of_a_shard(old_params, legacy):
