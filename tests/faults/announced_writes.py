@@ -63,7 +63,7 @@ WRITES = {
         "Moves the files of 2.x"
     ): r"^(move|rmdir) /var/lib/influxdb/(engine|influxd\.)|^remove /etc/influxdb/config.toml$",
     # InfluxDB 0.7
-    phrase("Replaces the configuration while"): r"^write /opt/influxdb/shared/config.toml$",
+    phrase("Replaces the configuration while"): r"^(write|chown|chmod) /opt/influxdb/shared/config.toml$",
     phrase("Creates shard spaces"): r"^POST [^/]+/cluster/(shard_spaces|migrate_data)",
     phrase("Restores the data as it was"): r"^[a-z]+ /opt/influxdb/shared/data/",
     # Into an InfluxDB cluster

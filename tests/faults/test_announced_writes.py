@@ -84,8 +84,12 @@ def container(fleet, _request):
 def influxdb_0_7(fleet, _request):
     one = fleet("--product", "influxdb_legacy", "--data", "none", kind=legacy.Legacy)
     legacy.fill(one.influx())
+    [node] = one.hosts
+    show_access = "stat -c '%U:%G %a' /opt/influxdb/shared/config.toml"
+    access = one.sh(node, show_access)
     yield [one]
     yield one.run(), ["Creates shard spaces"]
+    assert one.sh(node, show_access) == access  # the audit allows the chown and chmod that keep these
     yield roll_back(one), ["Restores the data as it was"]
 
 
