@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import difflib
 import json
 
 from couchdb_documents import database_state, request
@@ -17,7 +18,7 @@ from reader import as_root, attempt_as_root, filled_in, share_backups
 from vendor_versions import COUCHDB, needs
 
 from dbfleet_lab.datasets import couch_fixture
-from dbfleet_lab.shell import wait_until
+from dbfleet_lab.shell import LabError, wait_until
 
 pytestmark = needs("3.5.2")
 
@@ -63,6 +64,16 @@ def cluster_state(couch):
     return {database: database_state(couch, database) for database in databases}
 
 
+def serves(one, node, state):
+    """Raise the error that wait_until retries and reports, so that a failure shows the difference."""
+    found = cluster_state(one.couch(node))
+    if found == state:
+        return True
+    texts = [json.dumps(each, indent=0, sort_keys=True).splitlines() for each in (state, found)]
+    difference = list(difflib.unified_diff(*texts, "original", node, lineterm=""))
+    raise LabError("\n".join(difference[:100]))
+
+
 def test_a_cluster_is_renamed_beside_the_running_original(fleet):
     old = cluster_named_by_addresses(fleet)
     state = cluster_state(old.couch("db1"))
@@ -96,9 +107,7 @@ def test_a_cluster_is_renamed_beside_the_running_original(fleet):
 
     wait_until("every machine passes the check", lambda: all(map(passes_check, new.hosts)), SECONDS)
     # The check shows the stored shard maps, not that every member already serves by them.
-    wait_until(
-        "all serve the data", lambda: all(cluster_state(new.couch(node)) == state for node in new.hosts), SECONDS
-    )
+    wait_until("all serve the data", lambda: all(serves(new, node, state) for node in new.hosts), SECONDS)
 
     as_root(new, "new1", rename, LOGIN)
     for node in new.hosts:
