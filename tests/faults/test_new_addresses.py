@@ -10,6 +10,7 @@ import difflib
 import json
 
 from couchdb_documents import database_state, request
+from couchdb_documents import names as document_ids
 from couchdb_fleet import NODES, Cluster
 from manual import blocks
 from mounted_backups import back_up_to_the_mount
@@ -56,6 +57,9 @@ def cluster_named_by_addresses(fleet):
     # Its documents are found only if each new name stands for the right old one.
     request(couch, "PUT", ["one_replica"], n=1, q=3)
     couch.post("one_replica", "_bulk_docs", body={"docs": [{"number": number} for number in range(30)]})
+    # CouchDB writes this document some seconds after the database is created.
+    wait_until("_users has its design document", lambda: "_design/_auth" in document_ids(couch, "_users"), SECONDS)
+    one.wait_for_replicas(*(name for name in couch.get("_all_dbs") if name not in ("one_replica", "_global_changes")))
     return one
 
 
