@@ -57,6 +57,7 @@ WRITES = {
     # InfluxDB 2
     phrase("Rewrites the bolt file"): r"^write /var/lib/influxdb/influxd\.(bolt|sqlite)$",
     "Writes /etc/influxdb/config.toml": STORAGE + r"/(engine|influxd\.bolt)|^write /etc/influxdb/config.toml$",
+    phrase("Creates a task for each continuous query"): r"^POST [^/]+/api/v2/(tasks |query\?)",
     phrase("directory node.json"): STORAGE + "/meta/node.json",
     phrase("rewrites meta.db"): STORAGE + "/(data/|wal/|meta/meta.db)",
     phrase(
