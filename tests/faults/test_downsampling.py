@@ -21,8 +21,6 @@ STARTS = "journalctl -u influxdb | grep -c 'InfluxDB starting'"
 @needs_influxdb
 def test_it_is_rehearsed_upgraded_and_rolled_back(fleet, tmp_path):
     one = node(fleet, tmp_path)
-    # Beside another test, the query can take longer than its interval, and then keeps the server busy all the time.
-    one.variables["influxdb_timeout"] = 180
     client = Influx(one.address(NODE))
     telegraf.Telegraf().load(client)
     telegraf.add_downsampling(client)
