@@ -363,7 +363,8 @@ def verify(params, now):
 
     expected = expected_shards(params["shards"], now)
     expected -= _removed_shards(params, contents.metastore, expected)
-    if kind == "legacy" and params["verify_only"]:
+    # A new backup may lack a named database's first shard, if that was created while another database was copied.
+    if kind == "legacy" and (params["verify_only"] or not params["databases"]):
         expected |= _shards_of_unarchived_databases(params, contents)
     check_known(dest, contents.metastore, expected, _remaining_databases(params, contents.metastore))
     absent_ids = []  # type: list[int]

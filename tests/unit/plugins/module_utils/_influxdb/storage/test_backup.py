@@ -428,13 +428,28 @@ def test_a_marker_without_the_list_of_databases_is_judged_by_the_archives(of_met
         run(of_metrics, never, databases=[ODD])
 
 
-def test_a_retry_accepts_databases_whose_shards_had_no_files(old_params, legacy, tmp_path):
+@pytest.fixture
+def without_archives(legacy, tmp_path):
+    """An influxd that succeeds, and writes only the metadata."""
     source = tmp_path / "source"
     source.mkdir()
     shutil.copy(str(legacy / "meta.00"), str(source))
-    first = run(old_params, Program(source), databases=[], shards=[])
+    return Program(source)
+
+
+def test_a_new_legacy_backup_without_archives_fails(old_params, without_archives):
+    with pytest.raises(FleetError, match=r"shard .* is missing"):
+        run(old_params, without_archives, databases=[], shards=[])
+
+
+@pytest.mark.parametrize("databases", [[], ["metrics"]])
+def test_a_retry_accepts_databases_whose_shards_had_no_files(old_params, without_archives, tmp_path, databases):
+    data_dir = tmp_path / "data"
+    data_dir.mkdir()
+    params = dict(old_params, databases=databases, data_dir=str(data_dir))
+    first = run(params, without_archives, shards=[])
     later_shards = [shard("metrics", "keep", 99)]
-    assert run(old_params, never, databases=[], shards=later_shards) == dict(first, changed=False)
+    assert run(params, never, shards=later_shards) == dict(first, changed=False)
 
 
 def test_an_empty_file_is_no_backup_of_a_shard(old_params, legacy):
